@@ -1,5 +1,6 @@
 using Akka.Actor;
 using Akka.Event;
+using KvStore.Core.Links;
 using KvStore.Core.Placement;
 using KvStore.Node.Actors;
 using KvStore.Node.Links;
@@ -88,6 +89,16 @@ internal sealed class NodeExit(
                 $"Node {rejected.By} has rejected this node: {rejected.Reason}. "
                 + "This node stops, and will not start with this data again. Nothing was changed on the other nodes. "
                 + "Replace it by a node with a new id and an empty data directory (kv replace).");
+    }
+
+    public void OnOtherSecret()
+    {
+        var differing = node.MembersWithOtherSecret().Count;
+        var members = node.Ring.Value!.Members.Length;
+        if (!SecretCheck.IsOutvoted(differing, members)) return;
+        RefuseRing(
+            $"This node's kv-store.cluster.secret differs from that of {differing} of the {members} members. "
+            + $"This node stops, and its data is intact. {SecretCheck.Remedy}.");
     }
 
     /// <summary>The node gives up its data only if it can be spared, because all nodes may have been restored.</summary>

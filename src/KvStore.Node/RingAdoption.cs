@@ -89,7 +89,10 @@ internal sealed class RingAdoption(
 
     private void OpenLinks(Ring ring)
     {
-        _identity ??= LinkIdentity.Of(ring.Cluster, node.Disk.Data.Identity, node.Start, node.StartedAt, node.Highest);
+        _identity ??= LinkIdentity.Of(ring.Cluster, node.Disk.Data.Identity, node.Start, node.StartedAt, node.Highest) with
+        {
+            SecretTag = SecretCheck.TagOf(node.Settings.Cluster.Secret, ring.Cluster),
+        };
         // A removed node learns of its removal over its link, so the link is stopped after a delay.
         foreach (var link in node.Peers.Retain(ring))
             supervisor.System.Scheduler.ScheduleTellOnce(LogFlushTimeout, link, PoisonPill.Instance, ActorRefs.NoSender);

@@ -38,6 +38,9 @@ internal static class NodeProtocol
     {
         /// <summary>What the sender knows of the receiver's data, from cluster version 6.</summary>
         public LastSeen? LastSeen { get; init; }
+
+        /// <inheritdoc cref="PeerIdentity.SecretTag"/>
+        public ulong? SecretTag { get; init; }
     }
 
     /// <summary>Accepts a <see cref="Hello"/>, and carries the same fields for the replying node.</summary>

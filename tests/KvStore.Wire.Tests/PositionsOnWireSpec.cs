@@ -18,6 +18,9 @@ public sealed class PositionsOnWireSpec
     public void Each_message_of_a_handshake_keeps_the_last_position()
     {
         AssertRoundTrip(new NodeProtocol.Hello(Cluster, Node, 1, 2, 3, 6, 0, NodeProtocol.Runtime) { LastSeen = Seen });
+        foreach (var seen in (LastSeen?[])[Seen, null])
+            AssertRoundTrip(
+                new NodeProtocol.Hello(Cluster, Node, 1, 2, 3, 7, 0, NodeProtocol.Runtime) { LastSeen = seen, SecretTag = 9 });
         AssertRoundTrip(new NodeProtocol.Welcome(Cluster, Node, 1, 2, 3, 6, 0) { LastSeen = Seen });
         AssertRoundTrip(new NodeProtocol.HelloRejected(Cluster, Node, 3, true, "why") { LastSeen = Seen });
     }

@@ -23,10 +23,19 @@ internal static class NodeFormats
                 writer.Number(message.Features);
                 writer.Text(message.Runtime);
                 writer.LastSeen(message.LastSeen);
+                if (message.SecretTag is not { } tag)
+                    return;
+                if (message.LastSeen is null)
+                    writer.Flag(false);
+                writer.Number(tag);
             },
             static (ref WireReader reader) => new(
                 reader.Cluster(), reader.Node(), reader.Number(), (uint)reader.Number(uint.MaxValue), reader.Number(),
-                reader.Count(ClusterVersion.Most), reader.Number(), reader.Text()) { LastSeen = reader.LastSeen() }),
+                reader.Count(ClusterVersion.Most), reader.Number(), reader.Text())
+            {
+                LastSeen = reader.LastSeen(),
+                SecretTag = reader.HasMore ? reader.Number() : null,
+            }),
         new MessageFormat<NodeProtocol.Welcome>(
             61,
             static (writer, message) =>

@@ -12,7 +12,11 @@ namespace KvStore.Core.Links;
 /// <param name="MaxClusterVersion">The highest cluster version that it supports.</param>
 /// <param name="Features">A bit mask of the features that it supports beyond that version.</param>
 internal sealed record PeerIdentity(
-    ClusterId Cluster, NodeId Node, ulong DataSet, uint Start, ulong Process, int MaxClusterVersion, ulong Features);
+    ClusterId Cluster, NodeId Node, ulong DataSet, uint Start, ulong Process, int MaxClusterVersion, ulong Features)
+{
+    /// <summary>Its <see cref="SecretCheck.TagOf"/>; null in a welcome, and from release 0.5.0.</summary>
+    public ulong? SecretTag { get; init; }
+}
 
 /// <summary>Whether a process may represent a node.</summary>
 internal enum PeerAdmission : byte

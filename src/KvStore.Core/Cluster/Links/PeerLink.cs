@@ -26,6 +26,9 @@ namespace KvStore.Core.Links;
 internal sealed class PeerLink<TAsk>(
     PeerIdentity self, NodeId peer, LinkOptions options, uint restarts = 0, PeerStarts? starts = null)
 {
+    /// <summary>A refused peer repeats its hello at every tick, so after this many it has stopped.</summary>
+    private const int TicksToForgetSecret = 3;
+
     private readonly PeerStarts _starts = starts ?? new PeerStarts();
     private readonly OutboundQueue<TAsk> _outgoing = new(options, restarts);
     private InboundStream<TAsk> _incoming = new(options);
@@ -41,6 +44,9 @@ internal sealed class PeerLink<TAsk>(
     /// <summary>The number of ticks since the peer last replied to a hello or acknowledged a batch.</summary>
     private int _silentTicks;
 
+    /// <summary>The number of ticks for which the peer still counts as running with another cluster secret.</summary>
+    private int _otherSecretTicks;
+
     private enum State : byte
     {
         Handshake,
@@ -53,6 +59,9 @@ internal sealed class PeerLink<TAsk>(
 
     /// <summary>Whether the handshake has failed or timed out, so that messages to the peer fail immediately.</summary>
     public bool IsClosed => _state == State.Closed;
+
+    /// <summary>Whether the peer is running, and is refused because of its cluster secret.</summary>
+    public bool HasOtherSecret => _otherSecretTicks > 0;
 
     /// <summary>The number of requests or entries that await the peer's reply.</summary>
     public int Asks => _outgoing.Asks;
@@ -139,6 +148,15 @@ internal sealed class PeerLink<TAsk>(
             return false;
         }
 
+        var isOtherSecret = other.SecretTag is { } tag && tag != self.SecretTag;
+        _otherSecretTicks = isOtherSecret ? TicksToForgetSecret : 0;
+        if (isOtherSecret)
+        {
+            var why = $"nodes {self.Node} and {other.Node} differ in kv-store.cluster.secret. {SecretCheck.Remedy}";
+            effects.Add(new LinkEffect<TAsk>.Refuse(other.Process, IsPermanent: false, why));
+            return false;
+        }
+
         // From this version on, only a welcome shows that the peer has checked its last position. Recording a restored copy
         // before that would lock out the current directory.
         if (clusterVersion < ClusterVersion.V6)
@@ -196,6 +214,7 @@ internal sealed class PeerLink<TAsk>(
     /// </summary>
     public void OnConnectionLost(TimeSpan now, List<LinkEffect<TAsk>> effects)
     {
+        _otherSecretTicks = 0;
         if (IsOpen)
             Break("the connection is lost", now, effects);
         else if (_state == State.Handshake && now > _handshakeSince)
@@ -265,6 +284,8 @@ internal sealed class PeerLink<TAsk>(
     {
         _identityRequested = false;
         _rival?.OnTick();
+        if (HasOtherSecret)
+            _otherSecretTicks--;
         _incoming.Expire(now);
         _outgoing.Expire(now);
         if (_state == State.Handshake && now - _handshakeSince >= 2 * options.GreetEvery)

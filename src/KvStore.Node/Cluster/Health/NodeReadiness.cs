@@ -1,5 +1,6 @@
 using KvStore.Core.Health;
 using KvStore.Core.Identity;
+using KvStore.Core.Links;
 using KvStore.Core.PartitionLogs;
 using KvStore.Core.Placement;
 using KvStore.Node.Membership;
@@ -34,7 +35,9 @@ internal sealed class NodeReadiness(ClusterContext node, Func<string?> whyClosed
     private TimeSpan Now => node.Disk.ActorSystem.Scheduler.MonotonicClock;
 
     /// <summary>Returns why health checks fail, or null if they pass.</summary>
-    public string? WhyNotReady() => WhyUnavailable() ?? DescribeFault() ?? WhyStarting();
+    public string? WhyNotReady() => (WhyUnavailable() ?? DescribeFault() ?? WhyStarting()) is { } reason
+        ? reason + DescribeOtherSecrets()
+        : null;
 
     /// <summary>Returns why no node should be stopped now, or null if the cluster can spare one.</summary>
     public string? WhyNotSafe() => WhyNotReady()
@@ -73,6 +76,10 @@ internal sealed class NodeReadiness(ClusterContext node, Func<string?> whyClosed
             + "Use another node, and check the other nodes and the network. This node is ready again when it reconnects.",
         _ => null,
     };
+
+    private string DescribeOtherSecrets() => node.MembersWithOtherSecret() is [var first, ..]
+        ? $" Node {first} is refused, because it has another kv-store.cluster.secret. {SecretCheck.Remedy}."
+        : "";
 
     private ReadinessFault Check()
     {

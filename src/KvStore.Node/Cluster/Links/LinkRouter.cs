@@ -189,6 +189,7 @@ internal sealed class LinkRouter
             NodeProtocol.Runtime)
         {
             LastSeen = _peer.DescribeLastSeen(),
+            SecretTag = _self.SecretTag,
         });
 
     private ILinkRoute RouteOf(PeerConnection? connection) => connection ?? _remote;

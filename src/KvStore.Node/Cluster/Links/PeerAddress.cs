@@ -16,6 +16,7 @@ internal sealed class PeerAddress(NodeId node, Address address, CurrentHealth? h
     private bool _hasRefused;
     private volatile bool _isOpen;
     private volatile bool _isMute;
+    private volatile bool _hasOtherSecret;
     private volatile bool _isAwaited = true;
     private volatile Address _address = address;
     private volatile DataPosition? _position;
@@ -98,6 +99,13 @@ internal sealed class PeerAddress(NodeId node, Address address, CurrentHealth? h
     {
         get => _isMute;
         internal set => _isMute = value;
+    }
+
+    /// <summary>Whether the peer is running with another cluster secret. Written only by the link's actor.</summary>
+    public bool HasOtherSecret
+    {
+        get => _hasOtherSecret;
+        internal set => _hasOtherSecret = value;
     }
 
     /// <summary>

@@ -269,8 +269,15 @@ internal sealed class PeerLinkActor : UntypedActor, IWithTimers
         _effects.Clear();
         if (!_link.HasQueued) _messages.Bodies.OnDrained();
         _peer.Unanswered = _link.Asks;
+        if (_peer.HasOtherSecret != _link.HasOtherSecret) OnSecretChanged();
         var oldest = _peer.OldestRequestAt = _link.OldestAskAt;
         if (oldest is not null) _dispatcher.CurrentHealth.Wake();
+    }
+
+    private void OnSecretChanged()
+    {
+        _peer.HasOtherSecret = _link.HasOtherSecret;
+        if (_link.HasOtherSecret) Context.Parent.Tell(OtherSecret.Instance);
     }
 
     private void Perform(LinkEffect<LinkRequest> effect)
@@ -382,7 +389,7 @@ internal sealed class PeerLinkActor : UntypedActor, IWithTimers
             DataKeys.PeerStart(_peer.Node), _peer.StartRecord = start.ToBytes())));
 
     private static PeerIdentity IdentityOf(NodeProtocol.Hello m) =>
-        new(m.Cluster, m.Node, m.DataSet, m.Start, m.Process, m.MaxClusterVersion, m.Features);
+        new(m.Cluster, m.Node, m.DataSet, m.Start, m.Process, m.MaxClusterVersion, m.Features) { SecretTag = m.SecretTag };
 
     private static PeerIdentity IdentityOf(NodeProtocol.Welcome m) =>
         new(m.Cluster, m.Node, m.DataSet, m.Start, m.Process, m.MaxClusterVersion, m.Features);
@@ -395,6 +402,12 @@ internal sealed class PeerLinkActor : UntypedActor, IWithTimers
 
     /// <summary>Tells the parent that the peer has seen a position that this node's data directory lacks.</summary>
     public sealed record RolledBack(NodeId SeenBy, bool CanBeSpared) : ILocalMessage;
+
+    /// <summary>Tells the parent that <see cref="PeerAddress.HasOtherSecret"/> has become true.</summary>
+    public sealed class OtherSecret : ILocalMessage
+    {
+        public static readonly OtherSecret Instance = new();
+    }
 
     /// <summary>Sent by the parent when the peer's address has changed.</summary>
     public sealed class Relocated : ILocalMessage

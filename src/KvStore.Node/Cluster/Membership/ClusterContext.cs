@@ -63,6 +63,10 @@ internal record ClusterContext(
     /// <summary>The state that the node reports in reply to a client's ping.</summary>
     public StorageHealth HealthForClients => Peers.Health.IsCutOff ? StorageHealth.CutOff : Disk.Health;
 
+    /// <summary>Returns the running members whose cluster secret differs from this node's.</summary>
+    public List<NodeId> MembersWithOtherSecret() =>
+        [.. Ring.Value!.Members.Select(member => member.Id).Where(id => Peers.Find(id)?.HasOtherSecret == true)];
+
     /// <summary>Whether a node is this one, or is linked and not suspected by the failure detector.</summary>
     public bool IsReachable(NodeId node) => node == Settings.Id || (Peers.IsLinked(node) && Reachability.IsUnsuspected(node));
 }

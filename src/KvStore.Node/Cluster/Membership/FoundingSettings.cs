@@ -1,0 +1,71 @@
+using KvStore.Core.Buckets;
+using KvStore.Core.Identity;
+using KvStore.Core.Placement;
+using KvStore.Node.Settings;
+
+namespace KvStore.Node.Membership;
+
+/// <summary>
+/// Compares the settings that take effect only when a cluster is created with that cluster's ring. Pure.
+/// <para>Invariant: a default value never conflicts, because a node that joins need not repeat the founders' settings.</para>
+/// </summary>
+internal static class FoundingSettings
+{
+    /// <summary>Returns why the node must not start: it asks for something that its cluster can never provide. Or null.</summary>
+    /// <param name="settings">The node's settings.</param>
+    /// <param name="ring">The present ring.</param>
+    /// <param name="first">The ring that this node has founded, or null.</param>
+    public static string? Refusal(NodeSettings settings, Ring ring, Ring? first)
+    {
+        // A restore may have replaced the policy, which must not keep the founders from restarting.
+        var hasApplied = first?.Buckets.Find(BucketName.Default)!.Policy == settings.Cluster.Policy;
+        var bucket = (hasApplied ? first! : ring).Buckets.Find(BucketName.Default)!;
+        // More copies than the node asks for break no promise.
+        var wantedCopies = Math.Max(settings.Quorum.N, ring.Replicas);
+        var conflicts = Conflicts(
+            PolicyOf(settings, bucket),
+            new("kv-store.cluster.partitions", $"{settings.Cluster.Partitions}", $"{ring.PartitionCount}"),
+            new("kv-store.quorum.n", $"{wantedCopies}", $"{ring.Replicas}"));
+        return conflicts is null
+            ? null
+            : $"{conflicts} Such a setting applies only to a new cluster. This node stops, and its data is intact. Remove the "
+                + "setting. For another policy, create a bucket with kv bucket create.";
+    }
+
+    /// <summary>Returns a warning about the other conflicts, which a command may have caused. Or null.</summary>
+    public static string? Warning(NodeSettings settings, Ring ring)
+    {
+        var bucket = ring.Buckets.Find(BucketName.Default)!;
+        var conflicts = Conflicts(
+            PolicyOf(settings, bucket),
+            new("kv-store.cluster.placement", PlacementNames.Of(settings.Cluster.Placement), PlacementNames.Of(bucket.Placement)),
+            new("kv-store.quorum.n", $"{settings.Quorum.N}", $"{ring.Replicas}"),
+            new("kv-store.quorum.r", $"{settings.Quorum.R}", $"{bucket.Quorum.R}"),
+            new("kv-store.quorum.w", $"{settings.Quorum.W}", $"{bucket.Quorum.W}"),
+            new("kv-store.quorum.sloppy", OnOrOff(settings.Quorum.Sloppy), OnOrOff(bucket.Quorum.Sloppy)),
+            new(
+                "kv-store.cluster.split-brain-protection", OnOrOff(settings.Cluster.SplitBrainProtection),
+                OnOrOff(bucket.SplitBrainProtection)));
+        return conflicts is null
+            ? null
+            : $"{conflicts} Such a setting applies only to a new cluster. Remove it, or change the bucket with kv bucket.";
+    }
+
+    private static string? Conflicts(params Comparison[] settings)
+    {
+        var conflicts = Array.FindAll(settings, setting => setting.Configured != setting.Actual && !setting.IsDefault);
+        return conflicts.Length == 0 ? null : string.Join(' ', conflicts.Select(setting => setting.Description));
+    }
+
+    private static Comparison PolicyOf(NodeSettings settings, BucketDefinition bucket) =>
+        new("kv-store.cluster.policy", PolicyNames.Of(settings.Cluster.Policy), PolicyNames.Of(bucket.Policy));
+
+    private static string OnOrOff(bool flag) => flag ? "on" : "off";
+
+    private sealed record Comparison(string Path, string Configured, string Actual)
+    {
+        public bool IsDefault => Configured == ConfigurationFiles.Reference.GetString(Path);
+
+        public string Description => $"{Path} is {Configured}, but the cluster has {Actual}.";
+    }
+}
