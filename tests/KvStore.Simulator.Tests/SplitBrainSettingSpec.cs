@@ -26,7 +26,7 @@ public sealed class SplitBrainSettingSpec
     private static readonly Ring New = After(Upgraded, Alter with { Name = BucketName.Default, SplitBrainProtection = true });
 
     [Fact]
-    public void Only_a_bucket_that_is_created_at_version_6_starts_with_it()
+    public void At_version_6_only_a_new_bucket_starts_with_it()
     {
         Assert.True(IsProtected(After(Upgraded, Create)));
         Assert.False(IsProtected(After(Upgraded, Create with { SplitBrainProtection = false })));
@@ -57,12 +57,32 @@ public sealed class SplitBrainSettingSpec
     }
 
     [Fact]
-    public void A_restore_gives_each_bucket_the_setting_that_it_had()
+    public void Version_7_turns_it_on_for_every_bucket_once()
     {
-        var ofOldBackup = Restored(After(Old, Create));
-        Assert.Equal((false, false), (IsProtected(ofOldBackup), IsProtected(ofOldBackup, "default")));
-        var ofNewBackup = Restored(After(Upgraded, Create));
-        Assert.Equal((true, false), (IsProtected(ofNewBackup), IsProtected(ofNewBackup, "default")));
+        var before = After(Upgraded, Create with { SplitBrainProtection = false });
+        before = After(before, FunctionBucket.CreationIn(before.Buckets));
+
+        var raised = RingSteps.Raise(before, _ => ClusterVersion.V7)!;
+
+        Assert.All(["jobs", "default", "db1"], bucket => Assert.True(IsProtected(raised, bucket)));
+        Assert.Equal(before.Buckets.Find(FunctionBucket.Name), raised.Buckets.Find(FunctionBucket.Name));
+        var turnedOff = After(raised, Alter with { SplitBrainProtection = false });
+        Assert.False(IsProtected(RingSteps.Raise(turnedOff, _ => ClusterVersion.V7 + 1)!));
+    }
+
+    [Theory]
+    [InlineData(ClusterVersion.V5, true)]
+    [InlineData(ClusterVersion.V6, true)]
+    [InlineData(ClusterVersion.V7, false)]
+    public void A_restore_leaves_it_off_only_if_it_was_turned_off_at_version_7(int version, bool isProtected)
+    {
+        var saved = After(Old.Next(level: version), Create with { SplitBrainProtection = false });
+
+        var logical = Restored(saved);
+        var physical = RestoredRing.Of(saved, RestoredRing.NewClusterId(1), new Dictionary<NodeId, string>());
+
+        Assert.All([logical, physical], ring =>
+            Assert.Equal((isProtected, isProtected), (IsProtected(ring), IsProtected(ring, "default"))));
     }
 
     [Fact]
@@ -91,7 +111,7 @@ public sealed class SplitBrainSettingSpec
     private static Ring Restored(Ring source)
     {
         var saved = JsonSerializer.Deserialize<Ring>(JsonSerializer.Serialize(source, BackupJson.Options), BackupJson.Options)!;
-        var plans = saved.Buckets.Definitions.Select(bucket => BucketPlan.Of(bucket, New, isEmpty: true)).ToList();
+        var plans = saved.Buckets.Definitions.Select(bucket => BucketPlan.Of(bucket, saved.Level, New, isEmpty: true)).ToList();
         Assert.All(plans, plan => Assert.Null(plan.Refusal ?? plan.Warning));
         return plans.SelectMany(plan => plan.Changes).Aggregate(New, After);
     }

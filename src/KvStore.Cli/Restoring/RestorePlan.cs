@@ -36,7 +36,7 @@ internal sealed record RestorePlan(
         var plans = buckets
             .Where(bucket => !InheritsSettings(bucket))
             .Select(bucket => bucket with { Name = selection.TargetOf(bucket.Name) })
-            .Select(bucket => BucketPlan.Of(bucket, target.Ring, isEmpty)).ToList();
+            .Select(bucket => BucketPlan.Of(bucket, manifest.Ring.Level, target.Ring, isEmpty)).ToList();
         if (plans.Find(plan => plan.Refusal is not null) is { } refused)
             throw new CliException(
                 ExitCode.Failed,

@@ -48,7 +48,7 @@ public sealed class SiteRulesSpec
         Assert.Null(RingSteps.ChangeBucket(ring.WithSites([]), OneCopy, out var plain));
         Assert.Contains("N = 1", RingSteps.ChangeSites(plain!, ring.Sites, out _), StringComparison.Ordinal);
 
-        var restore = BucketPlan.Of(plain!.Buckets.Find(OneCopy.Name)!, ring, isEmpty: true);
+        var restore = BucketPlan.Of(plain!.Buckets.Find(OneCopy.Name)!, ClusterVersion.V7, ring, isEmpty: true);
         Assert.Null(RingSteps.ChangeBucket(ring, Assert.Single(restore.Changes), out _));
         Assert.Contains("gets N=3", restore.Warning, StringComparison.Ordinal);
     }

@@ -24,7 +24,7 @@ public sealed class BucketPlanSpec
     {
         var (saved, ring) = (Saved with { Name = BucketName.Create(name) }, Rings.Of(3));
         var buckets = ring.Buckets;
-        foreach (var change in BucketPlan.Of(saved, ring, isEmpty: true).Changes)
+        foreach (var change in BucketPlan.Of(saved, ClusterVersion.V7, ring, isEmpty: true).Changes)
             Assert.Null(buckets!.Apply(change, ring.Epoch.Next(), 3, out buckets));
         Assert.Equal(saved, buckets!.Find(saved.Name)! with { CreatedAt = saved.CreatedAt });
     }
@@ -39,7 +39,7 @@ public sealed class BucketPlanSpec
             : Saved with { Policy = policy };
         var ring = RingAt(ClusterVersion.V6);
 
-        foreach (var change in BucketPlan.Of(saved, ring, isEmpty: true).Changes)
+        foreach (var change in BucketPlan.Of(saved, ClusterVersion.V7, ring, isEmpty: true).Changes)
             Assert.Null(RingSteps.ChangeBucket(ring!, change, out ring, DatabaseSet.All));
 
         var adopted = ring!.Buckets.Find(BucketName.Default)!;
@@ -69,16 +69,19 @@ public sealed class BucketPlanSpec
 
     [Fact]
     public void A_bucket_in_use_is_neither_emptied_nor_changed() =>
-        Assert.Empty(BucketPlan.Of(Saved, Rings.Of(3), isEmpty: false).Changes);
+        Assert.Empty(BucketPlan.Of(Saved, ClusterVersion.V7, Rings.Of(3), isEmpty: false).Changes);
 
     [Fact]
     public void A_bucket_of_another_policy_is_refused() =>
-        Assert.NotNull(BucketPlan.Of(Saved with { Policy = BucketPolicy.Strong }, Rings.Of(3), isEmpty: false).Refusal);
+        Assert.NotNull(
+            BucketPlan.Of(Saved with { Policy = BucketPolicy.Strong }, ClusterVersion.V7, Rings.Of(3), isEmpty: false).Refusal);
 
     [Fact]
     public void A_cluster_that_keeps_fewer_copies_says_so() => Assert.Equal(
         "bucket 'other' had N=3. Here it gets N=2, R=2, W=2.",
-        BucketPlan.Of(Saved with { Name = BucketName.Create("other") }, Rings.Of(3, replicas: 2), isEmpty: true).Warning);
+        BucketPlan.Of(
+            Saved with { Name = BucketName.Create("other") }, ClusterVersion.V7, Rings.Of(3, replicas: 2),
+            isEmpty: true).Warning);
 
     private static Ring RingAt(int clusterVersion)
     {

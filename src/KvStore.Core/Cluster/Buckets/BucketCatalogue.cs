@@ -131,6 +131,11 @@ public sealed partial class BucketCatalogue
     public bool IsSameAs(BucketCatalogue other) =>
         ReferenceEquals(this, other) || (Definitions.SequenceEqual(other.Definitions) && Dropped.SequenceEqual(other.Dropped));
 
+    /// <summary>Returns this catalogue with split-brain protection in all buckets that are not reserved.</summary>
+    internal BucketCatalogue WithProtection() => new(
+        [.. Definitions.Select(bucket => bucket.Name.IsReserved ? bucket : bucket with { SplitBrainProtection = true })],
+        Dropped, _hasDatabases);
+
     /// <summary>Returns the definition of the bucket after the change, or null if it has none.</summary>
     private BucketDefinition? DefinitionAfter(BucketChange change, RingEpoch epoch) => (change, Find(change.Name)) switch
     {

@@ -32,9 +32,9 @@ public sealed record BucketDefinition(
     public WhenFull WhenFull { get; init; }
 
     /// <summary>
-    /// Whether conditional writes, pops, scripts and other commands whose results do not merge need a majority of the key's
-    /// primaries. Otherwise they run on each side of a network partition that has a quorum. It has no effect on a strong bucket,
-    /// or with a quorum that elects no leaders. A bucket that was created before cluster version 6 starts without it.
+    /// Whether conditional writes, increments, removals and other commands whose results do not merge need a majority of the
+    /// key's primaries. Otherwise they run on each side of a network partition that has a quorum. It has no effect on a strong
+    /// bucket, or with a quorum that elects no leaders. Every bucket gets it when the cluster reaches version 7.
     /// </summary>
     public bool SplitBrainProtection { get; init; }
 

@@ -41,9 +41,11 @@ internal static class RestoredRing
         var epoch = skipped.Epoch.Next();
         var members = saved.Members.Select(
             (member, index) => member with { Address = addresses.GetValueOrDefault(member.Id) ?? Unreachable(index) });
+
+        // Version 7 would turn the protection on too, but a member without a copy keeps the version from rising.
+        var buckets = saved.Level < ClusterVersion.V7 ? skipped.Buckets.WithProtection() : skipped.Buckets;
         return new Ring(
-            cluster, epoch, saved.Replicas, [.. members], saved.Owners, saved.NextOwners, saved.Phases, saved.Removed,
-            skipped.Buckets)
+            cluster, epoch, saved.Replicas, [.. members], saved.Owners, saved.NextOwners, saved.Phases, saved.Removed, buckets)
         {
             Level = skipped.Level,
             StrongEpochs = skipped.StrongEpochs with { Restored = epoch },

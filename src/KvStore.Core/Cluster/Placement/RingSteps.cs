@@ -269,7 +269,10 @@ internal static class RingSteps
         // them, so that they do not count as copies of the logs that begin now.
         if (ring.LogsSince is null && clusterVersion >= ClusterVersion.V5 && !migrates)
             epochs = epochs with { FirstBucket = ring.Epoch.Next() };
-        return ring.Next(level: clusterVersion, strongEpochs: epochs);
+
+        // Earlier versions do not record whether a user has turned the protection off, or the bucket has never had it.
+        var protects = ring.Level < ClusterVersion.V7 && clusterVersion >= ClusterVersion.V7;
+        return ring.Next(buckets: protects ? ring.Buckets.WithProtection() : null, level: clusterVersion, strongEpochs: epochs);
     }
 
     private static int AllowedVersion(Ring ring, Func<NodeId, int> highestOf)

@@ -13,10 +13,11 @@ namespace KvStore.Core.Restoring;
 internal sealed record BucketPlan(ImmutableArray<BucketChange> Changes, string? Warning = null, string? Refusal = null)
 {
     /// <param name="saved">The bucket in the backup.</param>
+    /// <param name="savedVersion">The cluster version of the backup.</param>
     /// <param name="ring">The cluster's ring.</param>
     /// <param name="isEmpty">Whether the cluster has no keys and receives the whole backup. Only then does an existing bucket get
     /// the backup's settings.</param>
-    public static BucketPlan Of(BucketDefinition saved, Ring ring, bool isEmpty)
+    public static BucketPlan Of(BucketDefinition saved, int savedVersion, Ring ring, bool isEmpty)
     {
         var (name, found) = (saved.Name, ring.Buckets.IsImplicit(saved.Name) ? null : ring.Buckets.Find(saved.Name));
         if (name == FunctionBucket.Name) return new BucketPlan(found is null ? [FunctionBucket.CreationIn(ring.Buckets)] : []);
@@ -34,7 +35,10 @@ internal sealed record BucketPlan(ImmutableArray<BucketChange> Changes, string? 
         var warning = copies == saved.Quorum.N
             ? null
             : $"bucket '{name}' had N={saved.Quorum.N}. Here it gets N={copies}, R={quorum.R}, W={quorum.W}.";
-        var protection = saved.IsStrong || ring.Level < ClusterVersion.V6 ? default(bool?) : saved.SplitBrainProtection;
+
+        // The bucket of an older backup gets the protection, as it would have in an upgrade.
+        var wantsProtection = saved.SplitBrainProtection || savedVersion < ClusterVersion.V7;
+        var protection = saved.IsStrong || ring.Level < ClusterVersion.V6 ? default(bool?) : wantsProtection;
         if (saved is { IsStrong: false, SplitBrainProtection: true } && protection is null)
             warning = $"{warning} bucket '{name}' loses its split-brain protection, which needs cluster version 6.".TrimStart();
         if (found is null)

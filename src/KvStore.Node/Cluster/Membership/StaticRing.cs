@@ -54,7 +54,7 @@ internal static class StaticRing
             .SelectMany(_ => Enum.GetValues<BucketPolicy>(), (founding, other) => founding with { Policy = other })
             .SelectMany(founding => new[] { founding, founding with { DeclinesProtection = true } })
             .FirstOrDefault(one => ClusterOf(members, one).High == joined.High, configured);
-        if (founded.IsProtected) buckets = Protected(buckets);
+        if (founded.IsProtected) buckets = buckets.WithProtection();
         if (founded.Policy != BucketPolicy.Siblings) buckets = WithPolicy(buckets, founded.Policy);
         var ring = RingPlanner.Create(
             ClusterOf(members, founded), members, settings.Cluster.Partitions, quorum.N,
@@ -79,9 +79,6 @@ internal static class StaticRing
 
     private static BucketCatalogue Placed(BucketCatalogue buckets, KeyPlacement placement) =>
         new([.. buckets.Definitions.Select(bucket => bucket with { Placement = placement })], buckets.Dropped);
-
-    private static BucketCatalogue Protected(BucketCatalogue buckets) =>
-        new([.. buckets.Definitions.Select(bucket => bucket with { SplitBrainProtection = true })], buckets.Dropped);
 
     private static BucketCatalogue WithPolicy(BucketCatalogue buckets, BucketPolicy policy) => new(
         [
