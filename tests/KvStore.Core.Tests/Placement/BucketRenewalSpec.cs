@@ -12,6 +12,15 @@ public sealed class BucketRenewalSpec
     private static readonly BucketChange Change = new BucketChange.Empty(BucketName.Default) { Policy = BucketPolicy.Strong };
 
     [Fact]
+    public void An_empty_bucket_changes_only_from_version_6_and_while_no_member_is_absent()
+    {
+        Assert.Null(BucketRenewal.ProblemOf(Before, absent: []));
+        Assert.Contains("needs all nodes", BucketRenewal.ProblemOf(Before, [Rings.Node(2)]), StringComparison.Ordinal);
+        var older = Rings.Of(3).Next(level: ClusterVersion.V5);
+        Assert.Contains("needs cluster version 6", BucketRenewal.ProblemOf(older, absent: []), StringComparison.Ordinal);
+    }
+
+    [Fact]
     public void A_restore_changes_a_policy_only_if_the_bucket_and_all_its_databases_are_vacant()
     {
         var atRisk = BucketRenewal.AtRisk(Before.Buckets, Change);
@@ -26,7 +35,7 @@ public sealed class BucketRenewalSpec
     {
         var saved = Before.Buckets.Find(BucketName.Default)! with { Placement = KeyPlacement.Together };
 
-        Assert.True(BucketRenewal.NeedsAllVacant(BucketPlan.Of(saved, Before, isEmpty: true).Changes[0]));
+        Assert.True(BucketRenewal.NeedsAllVacant(BucketPlan.Of(saved, ClusterVersion.V7, Before, isEmpty: true).Changes[0]));
     }
 
     [Fact]

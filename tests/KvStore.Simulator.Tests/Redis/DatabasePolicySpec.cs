@@ -21,12 +21,30 @@ public sealed class DatabasePolicySpec
     [Theory]
     [InlineData(3)]
     [InlineData(5)]
-    public void An_empty_database_changes_while_one_node_is_down(int nodes) => Run(nodes, async (world, cluster) =>
+    public void An_empty_database_changes_only_while_all_nodes_are_up(int nodes) => Run(nodes, async (world, cluster) =>
     {
         cluster.Nodes.Crash(1, CrashKind.Reset);
         await world.Delay(Detection);
+        Assert.Equal(RingCommands.Outcome.Refused, await ChangePolicy(cluster, via: 0));
+
+        await cluster.Nodes.Start(1);
+        await cluster.Nodes.Connected();
+        await world.Delay(Detection);
 
         Assert.Equal(RingCommands.Outcome.Done, await ChangePolicy(cluster, via: 0));
+    });
+
+    [Fact]
+    public void A_write_with_W_1_on_a_node_that_is_cut_off_is_kept() => Run(async (world, cluster) =>
+    {
+        await world.Delay(Detection);
+        var client = await cluster.Connect(node: 1, Database);
+        cluster.Nodes.Isolate(1);
+        await world.Delay(Detection);
+        Assert.NotEqual('-', (await client.Ask("KV.PUT key value W 1")).Kind);
+
+        Assert.Equal(RingCommands.Outcome.Refused, await ChangePolicy(cluster, via: 0));
+        await HealAndExpectWrite(cluster);
     });
 
     [Theory]
@@ -41,6 +59,8 @@ public sealed class DatabasePolicySpec
             var client = await cluster.Connect(order[0], Database);
             await client.Expect("SET key value", "+OK");
             await client.Expect(removal, reply);
+            await cluster.Nodes.Start(order[2]);
+            await cluster.Nodes.Connected();
             await world.Delay(Second);
 
             Assert.Equal(RingCommands.Outcome.Done, await ChangePolicy(cluster, via: order[0]));

@@ -38,17 +38,19 @@ internal static class BucketRenewal
             + "Stop its clients and empty it, and check that all nodes are up.");
     }
 
-    /// <summary>Whether the other members can show that the buckets are empty while so many are absent.</summary>
-    public static bool ToleratesAbsent(Ring ring, BucketChange change, int absentMembers)
+    /// <summary>Returns why the members cannot show that a bucket stays empty until the change, or null if they can.</summary>
+    public static string? ProblemOf(Ring ring, IReadOnlyCollection<NodeId> absent)
     {
-        if (NeedsAllVacant(change)) return absentMembers == 0;
+        // Without a pause, a client could write between the count and the change.
+        if (ring.Level < ClusterVersion.V6)
+            return "Another policy, N or placement of a database needs cluster version 6. Nothing was changed. "
+                + "Update all nodes; see kv status.";
 
-        // Databases have the settings of the default bucket. A log's writes and counts both need its majority.
-        var settings = ring.Buckets.Find(BucketName.Default)!;
-        if (settings.IsStrong) return true;
-
-        // W nodes behind a network partition know nothing of the pause, and acknowledge writes among themselves.
-        return absentMembers < settings.Quorum.Among(ring.Members.Length).W;
+        // A request with W = 1 is acknowledged by a single node, which knows nothing of the pause.
+        if (absent.Count == 0) return null;
+        var names = string.Join(", ", absent.Select(node => node.Short()));
+        return $"Another policy, N or placement needs all nodes, and these are unreachable: {names}. "
+            + "Nothing was changed. Try again when they are up, or remove them.";
     }
 
     /// <summary>Whether a write may be acknowledged under this ring, given its bucket and epoch when it began.</summary>

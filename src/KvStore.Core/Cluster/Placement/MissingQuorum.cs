@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using KvStore.Core.Buckets;
 using KvStore.Core.Coordination;
 using KvStore.Core.Identity;
 
@@ -30,12 +31,27 @@ internal sealed record MissingQuorum(BucketName Bucket, ImmutableArray<NodeId> M
     /// <param name="ring">The current ring. Its lost members are missing too.</param>
     /// <param name="isMissing">Selects the other missing members.</param>
     /// <param name="including">The members in question, which count as missing.</param>
-    public static MissingQuorum? Find(Ring ring, Func<NodeId, bool> isMissing, IReadOnlyCollection<NodeId> including)
+    public static MissingQuorum? Find(Ring ring, Func<NodeId, bool> isMissing, IReadOnlyCollection<NodeId> including) =>
+        Find(ring, ring.Buckets.Definitions, isMissing, including);
+
+    /// <summary>
+    /// Returns a write quorum of absent members in a bucket that the next ring empties or drops, or null. Until they learn of
+    /// that ring, they acknowledge writes that it deletes.
+    /// </summary>
+    public static MissingQuorum? OfDeletion(Ring ring, Ring next, IReadOnlyCollection<NodeId> absent)
+    {
+        var deleted = ring.Buckets.Definitions.Concat(ring.Buckets.Implicit)
+            .Where(bucket => next.Buckets.Find(bucket.Name)?.CreatedAt != bucket.CreatedAt);
+        return Find(ring, deleted, _ => false, absent);
+    }
+
+    private static MissingQuorum? Find(
+        Ring ring, IEnumerable<BucketDefinition> buckets, Func<NodeId, bool> isMissing, IReadOnlyCollection<NodeId> including)
     {
         if (including.Count == 0) return null;
         var missing = ring.Members.Select(member => member.Id)
             .Where(node => including.Contains(node) || ring.IsLost(node) || isMissing(node)).ToImmutableArray();
-        var bucket = ring.Buckets.Definitions.Where(bucket => !bucket.IsStrong).DistinctBy(bucket => bucket.Quorum)
+        var bucket = buckets.Where(bucket => !bucket.IsStrong).DistinctBy(bucket => bucket.Quorum)
             .FirstOrDefault(bucket => Orders(ring).Any(order => FormQuorum(order, bucket.Quorum.Among(order.Length))));
         return bucket is null ? null : new MissingQuorum(bucket.Name, missing);
 

@@ -12,7 +12,7 @@ namespace KvStore.Node.RingOwner;
 /// Determines which of the given buckets are empty, and returns the bucket change to its parent with the result. A bucket that is
 /// not counted in time is assumed to have keys. Parent: the ring owner; lives for one count.
 /// <para>Invariant: a result with <see cref="RingCommands.ChangeBucket.PausedAt"/> covers the hints and the primaries of all
-/// members that have confirmed the pause. The others are too few to acknowledge a write.</para>
+/// members, each of which has confirmed the pause.</para>
 /// </summary>
 internal sealed class EmptyBucketsCheck : ReceiveActor, IWithTimers
 {
@@ -77,8 +77,7 @@ internal sealed class EmptyBucketsCheck : ReceiveActor, IWithTimers
         _pausedAt = answer.Epoch;
 
         // A node that does not know of the pause still acknowledges writes.
-        var ring = _context.Ring.Value!;
-        if (answer.HasLateMembers || !BucketRenewal.ToleratesAbsent(ring, _change.Change, answer.Unconfirmed.Count))
+        if (answer.Unconfirmed.Count > 0)
         {
             End();
             return;
@@ -86,7 +85,7 @@ internal sealed class EmptyBucketsCheck : ReceiveActor, IWithTimers
 
         // Hints come first. One that is delivered between the two searches is then found at its primary.
         StartTimer();
-        _pausedMembers = [.. ring.Voters().Except(answer.Unconfirmed)];
+        _pausedMembers = [.. _context.Ring.Value!.Voters()];
         _awaitedHints.UnionWith(_pausedMembers);
         foreach (var member in _pausedMembers) _context.Routes.HintsOf(member).Tell(new NodeProtocol.FindHints([.. _left]));
     }

@@ -16,19 +16,27 @@ internal sealed class EpochConfirmations(MemberView members, IRingRoutes routes,
 {
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(3);
 
-    private readonly Dictionary<RingEpoch, (List<IActorRef> Requesters, HashSet<NodeId> Missing, NodeId[] Down)> _pending = [];
+    private readonly Dictionary<RingEpoch, Pending> _pending = [];
 
-    public void Begin(IActorRef requester, Ring ring)
+    public void Begin(IActorRef requester, Ring before, Ring ring)
     {
         // A command that changes nothing has the ring of an earlier one.
         if (_pending.TryGetValue(ring.Epoch, out var earlier))
         {
-            earlier.Requesters.Add(requester);
+            earlier.Requests.Add(new Request(requester, before));
             return;
         }
         var others = ring.Members.Select(member => member.Id)
             .Where(node => node != members.Self && members.IsLive(node)).ToHashSet();
-        _pending[ring.Epoch] = ([requester], others, [.. ring.Voters().Where(node => !members.IsLive(node))]);
+        NodeId[] down = [.. ring.Voters().Where(node => !members.IsLive(node))];
+
+        // The outcome of a flush or a drop depends on them, and they may be back before the failure detector notices.
+        if (MissingQuorum.OfDeletion(before, ring, down) is not null)
+        {
+            others.UnionWith(down);
+            down = [];
+        }
+        _pending[ring.Epoch] = new Pending([new Request(requester, before)], ring, others, down);
         foreach (var node in others) routes.RingOf(node).Tell(new NodeProtocol.AskEpoch(members.Self, ring.Epoch));
         timers.StartSingleTimer(ring.Epoch, new TimedOut(ring.Epoch), Timeout);
         OnReached(members.Self, ring.Epoch);
@@ -36,10 +44,10 @@ internal sealed class EpochConfirmations(MemberView members, IRingRoutes routes,
 
     public void OnReached(NodeId node, RingEpoch reached)
     {
-        foreach (var (epoch, (_, missing, _)) in _pending.Where(change => change.Key <= reached).ToList())
+        foreach (var (epoch, change) in _pending.Where(pending => pending.Key <= reached).ToList())
         {
-            missing.Remove(node);
-            if (missing.Count == 0) End(epoch);
+            change.Missing.Remove(node);
+            if (change.Missing.Count == 0) End(epoch);
         }
     }
 
@@ -47,14 +55,28 @@ internal sealed class EpochConfirmations(MemberView members, IRingRoutes routes,
     {
         if (!_pending.Remove(epoch, out var change)) return;
         timers.Cancel(epoch);
-        var answer = new RingCommands.Answered(RingCommands.Outcome.Done, change.Missing.Count == 0 ? "" :
-            $"It is done. These nodes have not confirmed it yet: {string.Join(", ", change.Missing.Order())}.", epoch)
-        {
-            Unconfirmed = [.. change.Missing.Concat(change.Down).Order()],
-            HasLateMembers = change.Missing.Count > 0,
-        };
-        foreach (var requester in change.Requesters) requester.Tell(answer);
+        foreach (var request in change.Requests) request.Requester.Tell(AnswerOf(change, request.Before));
+    }
+
+    private static RingCommands.Answered AnswerOf(Pending change, Ring before)
+    {
+        var epoch = change.Decided.Epoch;
+        NodeId[] unconfirmed = [.. change.Missing.Concat(change.Down).Order()];
+
+        // They were cut off just before a flush or a drop. It has yet to take effect on their side.
+        if (MissingQuorum.OfDeletion(before, change.Decided, unconfirmed) is { } quorum)
+            return new(RingCommands.Outcome.Unknown, RingRefusalMessages.DeletionUnconfirmed(quorum), epoch);
+        var message = change.Missing.Count == 0
+            ? ""
+            : $"It is done. These nodes have not confirmed it yet: {string.Join(", ", change.Missing.Order())}.";
+        return new(RingCommands.Outcome.Done, message, epoch) { Unconfirmed = unconfirmed };
     }
 
     public sealed record TimedOut(RingEpoch Epoch) : ILocalMessage;
+
+    /// <summary>A command that awaits its reply, and the ring to which it was applied.</summary>
+    private sealed record Request(IActorRef Requester, Ring Before);
+
+    /// <summary>A decided ring. <c>Missing</c> are the members whose confirmation is awaited.</summary>
+    private sealed record Pending(List<Request> Requests, Ring Decided, HashSet<NodeId> Missing, NodeId[] Down);
 }

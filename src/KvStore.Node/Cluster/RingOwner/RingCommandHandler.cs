@@ -195,17 +195,30 @@ internal sealed class RingCommandHandler(
     private void ChangeCountedBucket(Ring ring, RingCommands.ChangeBucket change, IActorRef requester)
     {
         var vacant = change.Vacant ?? [];
-        if (BucketRenewal.Apply(ring, change.Change, vacant, out var next) is { } refusal)
+        var problem = BucketRenewal.Apply(ring, change.Change, vacant, out var next)?.Words;
+        problem ??= ProblemWithAbsentMembers(ring, next!, renewsBuckets: !vacant.IsEmpty);
+        if (problem is not null)
         {
-            requester.Tell(Refused(refusal.Words));
+            requester.Tell(Refused(problem));
             if (change.PausedAt is not null) proposals.ProposeAutomatic(ring.Next());
             return;
         }
 
         // The first count only keeps a bucket that is in use from being paused. Clients may have written since.
-        var needsPause = change.PausedAt is null && !vacant.IsEmpty && ring.Level >= ClusterVersion.V6;
+        var needsPause = change.PausedAt is null && !vacant.IsEmpty;
         if (!needsPause) Propose(change, requester, next!);
         else children.ActorOf(EmptyBucketsCheck.Props(context, vacant, change, requester, pausesWrites: true));
+    }
+
+    /// <summary>Returns why a bucket change could delete a write that unreachable members acknowledge, or null.</summary>
+    private string? ProblemWithAbsentMembers(Ring ring, Ring next, bool renewsBuckets)
+    {
+        var absent = ring.Voters().Where(node => !members.IsLive(node)).ToList();
+        if (renewsBuckets) return BucketRenewal.ProblemOf(ring, absent);
+
+        // This node is itself cut off, or has just started. The change is decided only if the others are reachable after all.
+        if (ring.Voters().Count() - absent.Count < ring.Majority) return null;
+        return MissingQuorum.OfDeletion(ring, next, absent) is { } quorum ? RingRefusalMessages.DeletionRefused(quorum) : null;
     }
 
     /// <summary>Another ring has followed the paused one, so the count is void.</summary>

@@ -101,9 +101,6 @@ internal static class RingCommands
 
         /// <summary>The members that have not confirmed a completed change, including those that are down.</summary>
         public IReadOnlyList<NodeId> Unconfirmed { get; init; } = [];
-
-        /// <summary>Whether some of them are reachable.</summary>
-        internal bool HasLateMembers { get; init; }
     }
 
     public enum Outcome
@@ -114,8 +111,8 @@ internal static class RingCommands
         Refused = 2,
 
         /// <summary>
-        /// The change may be decided, now or later: no majority replied in time, or the ring advanced before the result was
-        /// known.
+        /// The change may take effect, now or later: no majority replied in time, the ring advanced before the result was
+        /// known, or nodes that can acknowledge writes have not confirmed a flush or a drop.
         /// </summary>
         Unknown = 3,
     }

@@ -53,7 +53,7 @@ internal sealed class RingProposals(
             return true;
         }
         var request = new OperatorRequest(
-            requester, command,
+            requester, command, rings.Current!,
             IsRepeatable: isFlush || rings.Current!.IsChanging
                 || command is RingCommands.ChangeAccounts or RingCommands.SetMembership or RingCommands.LeaveNow
                     or RingCommands.SetSites);
@@ -97,9 +97,9 @@ internal sealed class RingProposals(
             if (_isAutomatic && settled.Outcome != ProposalOutcome.Decided) onAutomaticFailed();
             _isAutomatic = false;
         }
-        if (_operator is not var (requester, command, isRepeatable)) return;
+        if (_operator is not { } request) return;
         _operator = null;
-        Answer(requester, command, isRepeatable, settled);
+        Answer(request, settled);
         while (_waitingFlushes.TryDequeue(out var flush)) self.Tell(flush.Command, flush.Requester);
     }
 
@@ -121,8 +121,10 @@ internal sealed class RingProposals(
     private static bool IsFlush(object command) =>
         command is RingCommands.ChangeBucket { Change: BucketChange.Empty, PausedAt: null };
 
-    private void Answer(IActorRef requester, object command, bool isRepeatable, RingLogEffect.ProposalSettled settled)
+    private void Answer(OperatorRequest request, RingLogEffect.ProposalSettled settled)
     {
+        var (requester, command, before, isRepeatable) = request;
+
         // Two flushes propose equal rings. One that was decided earlier has not removed the writes that followed it.
         // After its own pause, no equal ring can be earlier than the command.
         var isDecided = settled.Outcome == ProposalOutcome.Decided;
@@ -138,7 +140,7 @@ internal sealed class RingProposals(
         var needsConfirmation = command is RingCommands.ChangeBucket or RingCommands.PauseWrites
             or RingCommands.ChangeAccounts or RingCommands.SetSites;
         if (_repeats > 0) self.Tell(command, requester);
-        else if (isDecided && needsConfirmation) confirmations.Begin(requester, settled.Proposed);
+        else if (isDecided && needsConfirmation) confirmations.Begin(requester, before, settled.Proposed);
         else requester.Tell(settled.Outcome switch
         {
             ProposalOutcome.Decided => new RingCommands.Answered(RingCommands.Outcome.Done, "", settled.Proposed.Epoch),
@@ -168,5 +170,5 @@ internal sealed class RingProposals(
     }
 
     /// <summary>An operator's command whose proposal is not settled yet.</summary>
-    private sealed record OperatorRequest(IActorRef Requester, object Command, bool IsRepeatable);
+    private sealed record OperatorRequest(IActorRef Requester, object Command, Ring Before, bool IsRepeatable);
 }

@@ -80,4 +80,14 @@ internal static class RingRefusalMessages
         + (reachable < ring.Majority
             ? "Start the missing nodes. If a majority is lost permanently, use kv recover."
             : "Check the nodes' logs, and look for a slow or full disk or a slow network.");
+
+    public static string DeletionRefused(MissingQuorum absent) =>
+        $"Unreachable nodes ({NamesIn(absent)}) may still acknowledge writes to bucket '{absent.Bucket}', which this change "
+        + "would delete. Nothing was changed. Try again when they are up, or remove them.";
+
+    public static string DeletionUnconfirmed(MissingQuorum absent) =>
+        $"The keys of bucket '{absent.Bucket}' are deleted, but some nodes ({NamesIn(absent)}) have not confirmed it. "
+        + "Writes that they acknowledge until then will be deleted too. Wait until kv status shows them up before you write.";
+
+    private static string NamesIn(MissingQuorum quorum) => string.Join(", ", quorum.Members.Select(node => node.Short()));
 }

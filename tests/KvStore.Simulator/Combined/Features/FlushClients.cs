@@ -7,7 +7,8 @@ namespace KvStore.Simulator.Combined.Features;
 
 /// <summary>
 /// One client writes strings and large hashes, each key once, and another flushes their bucket. An acknowledged flush removes
-/// every write that was acknowledged before it began. A write stays if all nodes knew of the last flush when it began.
+/// every write that was acknowledged before it began. A write stays if it began after the last flush was
+/// acknowledged, or was known to all nodes.
 /// </summary>
 internal sealed class FlushClients(Testbed testbed, BucketPolicy policy) : IRedisWorkload
 {
@@ -15,13 +16,19 @@ internal sealed class FlushClients(Testbed testbed, BucketPolicy policy) : IRedi
     private readonly List<(string Key, RingEpoch Emptied, TimeSpan Acknowledged)> _writes = [];
     private TimeSpan _lastFlushBegan;
 
+    /// <summary>The epoch of the latest flush when one was last acknowledged.</summary>
+    private RingEpoch _acknowledgedFlush;
+
     public int Operations { get; private set; }
 
     private RedisCluster Redis => testbed.Redis;
 
     /// <summary>The epoch of the last flush of which all running nodes know.</summary>
-    private RingEpoch Emptied => testbed.Serving
-        .Select(node => testbed.Nodes.Ring(node)!.Buckets.Find(BucketName.Create(_bucket))!.CreatedAt).DefaultIfEmpty().Min();
+    private RingEpoch Emptied => KnownFlushes.Min();
+
+    /// <summary>The epoch of the last flush that each running node knows.</summary>
+    private IEnumerable<RingEpoch> KnownFlushes => testbed.Serving
+        .Select(node => testbed.Nodes.Ring(node)!.Buckets.Find(BucketName.Create(_bucket))!.CreatedAt).DefaultIfEmpty();
 
     public Task Start() => testbed.CreateBucket(_bucket, policy);
 
@@ -47,7 +54,7 @@ internal sealed class FlushClients(Testbed testbed, BucketPolicy policy) : IRedi
     {
         var key = $"key{++Operations}";
         var command = Operations % 2 == 0 ? $"SET {key} value" : $"HSET {key} {ExpiryClients.Members(30, withValues: true)}";
-        var emptied = Emptied;
+        var emptied = Emptied > _acknowledgedFlush ? Emptied : _acknowledgedFlush;
         var sent = testbed.World.Now;
         var result = Redis.ResultOf(await connection.Ask(command), sent);
         if (result == RequestResult.Done) _writes.Add((key, emptied, testbed.World.Now));
@@ -61,7 +68,11 @@ internal sealed class FlushClients(Testbed testbed, BucketPolicy policy) : IRedi
         {
             var connection = await Redis.Connect(bucket: _bucket);
             var began = testbed.World.Now;
-            if ((await connection.Ask("FLUSHDB")).Text == "OK") _lastFlushBegan = began;
+            if ((await connection.Ask("FLUSHDB")).Text == "OK")
+            {
+                _lastFlushBegan = began;
+                _acknowledgedFlush = KnownFlushes.Max();
+            }
             connection.Close();
         }
     }
