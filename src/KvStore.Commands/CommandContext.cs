@@ -49,6 +49,9 @@ internal readonly record struct CommandContext(long Now, ulong Random, int MaxVa
     /// </summary>
     public uint IsolatedWriter { get; init; }
 
+    /// <summary>Whether the leader reaches no majority of the primaries, which may have changed the keys since.</summary>
+    public bool IsCutOff { get; init; }
+
     /// <summary>The placement of the keys' bucket, which determines the undeclared keys that a command may use.</summary>
     public KeyPlacement Placement { get; init; }
 

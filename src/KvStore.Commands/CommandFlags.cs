@@ -46,14 +46,14 @@ internal enum CommandFlags
     UsesColocatedKeys = 1 << 12,
 
     /// <summary>
-    /// A write that merges with concurrent ones, so it runs on each side of a network partition. Its
-    /// <see cref="CommandMetadata.MajorityOptions"/> are the exceptions.
+    /// A put, an addition to a collection or a push. It does not depend on what the key holds, so it runs on each side of a
+    /// network partition. Its <see cref="CommandMetadata.MajorityOptions"/> are the exceptions.
     /// </summary>
     Available = 1 << 13,
 
     /// <summary>
-    /// A write that is conditional, takes an element, or would lose a concurrent result. Under split-brain protection, it runs
-    /// only where a majority of the key's primaries is.
+    /// A write whose effect or reply would be wrong on a stale copy, such as a conditional write, an increment or a removal.
+    /// Under split-brain protection, it runs only where a majority of the key's primaries is.
     /// </summary>
     NeedsMajority = 1 << 14,
 }

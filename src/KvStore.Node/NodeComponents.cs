@@ -105,7 +105,6 @@ internal sealed class NodeComponents
             TellAfterOthers = _node.Network.TellAfterOthers,
             Clock = NodeClock.Get(_supervisor.System),
             Table = replication.Table,
-            Promises = replication.Promises,
             Sizes = _node.Sizes,
             Announcements = _node.Announcements,
             Observers = [_node.Announcements.Events, new ScriptPublisher(_node.PubSub)],

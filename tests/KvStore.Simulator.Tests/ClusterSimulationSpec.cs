@@ -14,7 +14,7 @@ public sealed class ClusterSimulationSpec
     private static readonly string[] Combined =
     [
         "commands-sick", "commands-away", "commands-sick-change", "commands-pause", "transactions-change", "transactions-sick",
-        "split-strict", "strong-split", "strong-change", "crashing-change",
+        "commands-split", "split-strict", "strong-split", "strong-change", "crashing-change",
     ];
 
     public static TheoryData<string> UsualScenarios => [.. Names.Except(Combined)];

@@ -208,14 +208,16 @@ public sealed class FailoverSpec : IDisposable
             await Wait(5);
             _cluster.Split([A, fallback]);
 
-            // The write waits while the majority is only silent, and then continues with the fallback.
+            // The write waits while the majority is only silent, which may have stored it. Later writes use the fallback.
             await Wait(2);
             var write = _client.Set(fallback, key, "1");
             Assert.True(_cluster.Node(A)!.IsReachable(_cluster.Id(B)));
-            (await write).Done();
+            Assert.Equal(RequestResult.Unknown, (await write).Result);
             Assert.False(_cluster.Node(A)!.IsReachable(_cluster.Id(B)));
+            (await _client.Set(fallback, key, "2")).Done();
             await Wait(10);
-            Assert.Equal(["2"], (await _client.Run(fallback, key, "INCR")).Done());
+            (await _client.Set(A, key, "3")).Done();
+            Assert.Equal(["3"], (await _client.Run(fallback, key, "GET")).Done());
         },
         nodes: 5);
 

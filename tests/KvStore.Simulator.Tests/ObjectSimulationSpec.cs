@@ -98,7 +98,7 @@ public sealed class ObjectSimulationSpec
         cluster.HealAll();
         Assert.Empty(await StoredObjects.Check(world, cluster));
         Assert.Equal(expected, await Read(world, cluster));
-    });
+    }, Redis.Sides.Unprotected);
 
     [Fact]
     public void Both_sides_of_a_network_partition_add_to_a_stream_and_its_group_delivers_every_entry_once() =>

@@ -10,15 +10,15 @@ internal static class ExpiryCommands
 
     public static readonly CommandTableEntry[] All =
     [
-        Generic.OnKey("EXPIRE", -3, Stores | Fast | Available, "Sets the time to live in seconds.",
+        Generic.OnKey("EXPIRE", -3, Stores | Fast | NeedsMajority, "Sets the time to live in seconds.",
             arguments => Expire(arguments, ExpiryUnit.Seconds)),
-        Generic.OnKey("PEXPIRE", -3, Stores | Fast | Available, "Sets the time to live in milliseconds.",
+        Generic.OnKey("PEXPIRE", -3, Stores | Fast | NeedsMajority, "Sets the time to live in milliseconds.",
             arguments => Expire(arguments, ExpiryUnit.Milliseconds)),
-        Generic.OnKey("EXPIREAT", -3, Stores | Fast | Available, "Sets the expiry as a Unix time in seconds.",
+        Generic.OnKey("EXPIREAT", -3, Stores | Fast | NeedsMajority, "Sets the expiry as a Unix time in seconds.",
             arguments => Expire(arguments, ExpiryUnit.SecondsSince1970)),
-        Generic.OnKey("PEXPIREAT", -3, Stores | Fast | Available, "Sets the expiry as a Unix time in milliseconds.",
+        Generic.OnKey("PEXPIREAT", -3, Stores | Fast | NeedsMajority, "Sets the expiry as a Unix time in milliseconds.",
             arguments => Expire(arguments, ExpiryUnit.MillisecondsSince1970)),
-        Generic.OnKey("PERSIST", 2, Stores | Fast | Available, "Removes the expiry.", _ => (current, _) =>
+        Generic.OnKey("PERSIST", 2, Stores | Fast | NeedsMajority, "Removes the expiry.", _ => (current, _) =>
             current.ExpiresAt == 0 ? Decision.Only(Reply.Zero) : new Decision(new Change.Expire(At: 0), Reply.One)),
         Generic.OnKey("TTL", 2, Reads | Fast, "Returns the remaining time to live in seconds.",
             _ => Show(ExpiryUnit.Seconds)) with { Tips = CommandTips.Varies },

@@ -26,9 +26,9 @@ internal static class AnyTypeCommands
         Generic.OnKey("DUMP", 2, Reads | Many | NeedsMembers, "Serializes the value in Redis's format, for RESTORE.",
             _ => (current, at) => Decision.Only(current.Exists ? new Reply.Bytes(Payload.Write(current, at)) : Reply.None))
             with { Tips = CommandTips.Varies },
-        Generic.OnKey("RESTORE", -4, Stores | Available,
+        Generic.OnKey("RESTORE", -4, Stores | NeedsMajority,
             "Creates a key from a DUMP payload of KvStore or Redis. [REPLACE] [ABSTTL]",
-            Restore) with { MajorityOptions = new("no REPLACE", KeepsExistingKey) },
+            Restore),
         Generic.OnObjects("OBJECT", -2, Second, Reads,
             "ENCODING returns the encoding that Redis would use, and FREQ the recent uses. REFCOUNT is 1, and IDLETIME 0.",
             Describe) with
@@ -69,9 +69,6 @@ internal static class AnyTypeCommands
             return new Decision(made.IsPast(at.ExpiryTime) ? Change.DeletionOf(current) : Change.CopyOf(made), Reply.Ok);
         };
     }
-
-    private static bool KeepsExistingKey(Arguments arguments) =>
-        !arguments.From(3).Any(option => ArgumentParser.Option(option) == "REPLACE");
 
     private static OnObjects Usage(Arguments arguments)
     {

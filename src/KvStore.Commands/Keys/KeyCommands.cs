@@ -20,9 +20,9 @@ internal static class KeyCommands
 
     public static readonly CommandTableEntry[] All =
     [
-        Generic.Define("DEL", -2, KeyPositions.All, Removes | Available, "Deletes keys and returns how many existed.",
+        Generic.Define("DEL", -2, KeyPositions.All, Removes | NeedsMajority, "Deletes keys and returns how many existed.",
             arguments => arguments.Count == 1 ? Delete : Sum(arguments.Name, arguments)) with { Tips = SumOfShards },
-        Generic.Define("UNLINK", -2, KeyPositions.All, Removes | Fast | Available, "Same as DEL.",
+        Generic.Define("UNLINK", -2, KeyPositions.All, Removes | Fast | NeedsMajority, "Same as DEL.",
             arguments => arguments.Count == 1 ? Delete : Sum(arguments.Name, arguments)) with { Tips = SumOfShards },
         Generic.Define("EXISTS", -2, KeyPositions.All, Reads | Fast,
             "Counts the given keys that exist. A repeated key counts each time.",

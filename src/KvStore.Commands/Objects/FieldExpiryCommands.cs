@@ -28,17 +28,18 @@ internal static class FieldExpiryCommands
         Getter("HPTTL", "Returns the time to live of fields, in milliseconds.", Milliseconds, isRelative: true),
         Getter("HEXPIRETIME", "Returns the expiry of fields, in Unix seconds.", Seconds, isRelative: false),
         Getter("HPEXPIRETIME", "Returns the expiry of fields, in Unix milliseconds.", Milliseconds, isRelative: false),
-        Hashes.OnObject("HPERSIST", -5, Stores | Fast | Available, "Removes the expiry of fields.",
+        Hashes.OnObject("HPERSIST", -5, Stores | Fast | NeedsMajority, "Removes the expiry of fields.",
             arguments => hash => ForEach(hash, Fields(arguments), field => Persist(hash, field))),
         Hashes.OnObject("HGETDEL", -5, Removes | Fast | Many | NeedsMajority, "Returns the values of fields and removes them.",
             arguments => hash => Values(hash, Fields(arguments), field => hash.Remove(field.Name))),
-        Hashes.OnObject("HGETEX", -5, Stores | Fast | Many | Available, "Returns the values of fields and changes their expiry.",
+        Hashes.OnObject("HGETEX", -5, Stores | Fast | Many | NeedsMajority,
+            "Returns the values of fields and changes their expiry.",
             arguments => hash => GetAndExpire(hash, new FieldOptions(arguments, hash.At))),
         // Unlike the others, it checks its arguments before the key's type.
         new CommandGroup("hash", type: null).OnKey(
             "HSETEX", -6, Stores | Fast | NeedsMembers | Available, "Sets fields with their expiry. [FNX, FXX] [KEEPTTL]",
             arguments => (current, at) => SetAll(new FieldOptions(arguments, at), new ObjectDraft(current, ObjectType.Hash, at)))
-            with { MajorityOptions = new("FNX, FXX", FieldOptions.HasCondition) },
+            with { MajorityOptions = new("FNX, FXX, KEEPTTL", FieldOptions.DependsOnFields) },
         Hashes.OnObject(NextExpiry, 2, Reads | Internal, "", _ => hash => MemberReplies.Of(hash.TimeToNextExpiry ?? NoExpiry)),
     ];
 
@@ -46,7 +47,7 @@ internal static class FieldExpiryCommands
     public static Invocation NextExpiryOf(ReadOnlyMemory<byte> key) => new(NextExpiry, [key]);
 
     private static CommandTableEntry Setter(string name, string summary, int unit, bool isRelative) =>
-        Hashes.OnObject(name, -6, Stores | Fast | Available, $"{summary} [NX | XX | GT | LT]", arguments => hash =>
+        Hashes.OnObject(name, -6, Stores | Fast | NeedsMajority, $"{summary} [NX | XX | GT | LT]", arguments => hash =>
         {
             var (given, start) = (arguments.Integer(1), isRelative ? hash.At.Now : 0);
             if (given < 0) throw new RefusedException("invalid expire time, must be >= 0");

@@ -52,13 +52,13 @@ internal sealed class FieldOptions
     /// <summary>Whether the given expiry removes the fields at once.</summary>
     public bool IsPast { get; }
 
-    /// <summary>Returns whether HSETEX has FNX or FXX. The arguments may be invalid: only a run checks them.</summary>
-    public static bool HasCondition(Arguments arguments)
+    /// <summary>Returns whether HSETEX has FNX, FXX or KEEPTTL. The arguments may be invalid: only a run checks them.</summary>
+    public static bool DependsOnFields(Arguments arguments)
     {
         for (var i = 1; i < arguments.Count; i++)
         {
             var option = arguments.Option(i);
-            if (option is "FNX" or "FXX") return true;
+            if (option is "FNX" or "FXX" or "KEEPTTL") return true;
             if (option != "FIELDS" || i + 1 == arguments.Count) continue;
             // A field or a value may look like an option.
             if (ArgumentParser.TryInteger(arguments[i + 1], out var count))

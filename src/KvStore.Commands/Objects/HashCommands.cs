@@ -21,7 +21,7 @@ internal static class HashCommands
         Hashes.OnObject("HGET", 3, Reads | Fast, "Returns a field's value.", arguments => hash => Get(hash, arguments[1])),
         Hashes.OnObject("HMGET", -3, Reads | Fast | Many, "Returns the values of the given fields.",
             arguments => hash => MemberReplies.List(arguments.From(1).Select(name => Get(hash, name)))),
-        Hashes.OnObject("HDEL", -3, Removes | Fast | Available,
+        Hashes.OnObject("HDEL", -3, Removes | Fast | NeedsMajority,
             "Removes fields and returns how many existed.", SharedCommands.Remove),
         Hashes.OnObject("HLEN", 2, Reads | Fast, "Counts the fields.", SharedCommands.Count),
         Hashes.OnObject("HEXISTS", 3, Reads | Fast, "Checks whether a field exists.", SharedCommands.Has),

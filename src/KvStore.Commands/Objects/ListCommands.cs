@@ -34,7 +34,7 @@ internal static class ListCommands
         Lists.OnObject("LRANGE", 4, Reads | Many, "Returns the elements between two indexes.", Range),
         Lists.OnObject("LTRIM", 4, Removes | NeedsMajority, "Keeps only the elements between two indexes.", Trim),
         Lists.OnObject("LINSERT", 5, Stores | Available, "Inserts an element before or after another one.", Insert),
-        Lists.OnObject("LREM", 4, Removes | Available, "Removes elements equal to the given one.", Remove),
+        Lists.OnObject("LREM", 4, Removes | NeedsMajority, "Removes elements equal to the given one.", Remove),
         Lists.OnObject("LPOS", -3, Reads | Many, "Returns the index of an element. [RANK] [COUNT] [MAXLEN]", Positions),
         Lists.OnObjects("LMOVE", 5, KeyPositions.Two, Stores | NeedsMajority,
             "Moves an element from either end of one list to either end of another.",

@@ -143,6 +143,9 @@ internal sealed class ObjectDraft
     {
         var (members, expired) = (_members, Ranks - Count);
         if (expired == 0) return members;
+
+        // The majority may have postponed or removed these expiries.
+        if (At.IsCutOff) return members;
         if (expired == Ranks) return Members.Empty(Type);
         foreach (var name in _members.NamesByExpiry().Take((int)Math.Min(expired, FewExpired + 2 * _writes)))
         {

@@ -11,7 +11,7 @@ internal static class SetCommands
     public static readonly CommandTableEntry[] All =
     [
         Sets.OnObject("SADD", -3, Stores | Fast | Available, "Adds members and returns how many are new.", Add),
-        Sets.OnObject("SREM", -3, Removes | Fast | Available,
+        Sets.OnObject("SREM", -3, Removes | Fast | NeedsMajority,
             "Removes members and returns how many existed.", SharedCommands.Remove),
         Sets.OnObject("SCARD", 2, Reads | Fast, "Counts the members.", SharedCommands.Count),
         Sets.OnObject("SISMEMBER", 3, Reads | Fast, "Checks whether a value is a member.", SharedCommands.Has),
@@ -43,7 +43,11 @@ internal static class SetCommands
 
     /// <summary>Writes nothing if no member is new, because in Redis that does not trigger WATCH.</summary>
     private static OnObject Add(Arguments arguments) => set =>
-        arguments.From(1).All(set.Has) ? Reply.Zero : MemberReplies.Of(arguments.From(1).Count(name => set.Put(name)));
+    {
+        // A write that changes nothing would trigger WATCH. But the majority may have removed a member that a stale copy has.
+        var changesNothing = !set.At.IsCutOff && arguments.From(1).All(set.Has);
+        return changesNothing ? Reply.Zero : MemberReplies.Of(arguments.From(1).Count(name => set.Put(name)));
+    };
 
     private static OnObject Pop(Arguments arguments)
     {

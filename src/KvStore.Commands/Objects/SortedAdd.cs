@@ -60,9 +60,10 @@ internal static class SortedAdd
             set.Put(name, Stored(score));
             changed++;
         }
-        // Rewritten members survive a removal across a network partition. Skip this if nothing changed, so WATCH is not
-        // triggered.
-        for (var i = 0; changed > 0 && i < same.Count; i++) set.Put(same[i], set.Find(same[i])!.Value.Value);
+        // Rewritten members survive a removal across a network partition. If nothing changed, a write would trigger WATCH, so
+        // only a leader whose copy may be stale makes it.
+        var rewrites = changed > 0 || set.At.IsCutOff;
+        for (var i = 0; rewrites && i < same.Count; i++) set.Put(same[i], set.Find(same[i])!.Value.Value);
         return !options.HasFlag(Options.Adds)
             ? MemberReplies.Of(options.HasFlag(Options.CountsChanged) ? changed : set.Count - count)
             : last is { } sum ? MemberReplies.Fraction(sum)

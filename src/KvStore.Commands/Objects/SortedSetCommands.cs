@@ -19,7 +19,7 @@ internal static class SortedSetCommands
         Sets.OnObject(
             "ZINCRBY", 4, Stores | Fast | NeedsMajority,
             "Increments a member's score.", arguments => SortedAdd.Parse(arguments, adds: true)),
-        Sets.OnObject("ZREM", -3, Removes | Fast | Available,
+        Sets.OnObject("ZREM", -3, Removes | Fast | NeedsMajority,
             "Removes members and returns how many existed.", SharedCommands.Remove),
         Sets.OnObject("ZCARD", 2, Reads | Fast, "Counts the members.", SharedCommands.Count),
         Sets.OnObject("ZSCORE", 3, Reads | Fast, "Returns a member's score.", arguments => set => ScoreOf(set, arguments[1])),
@@ -48,9 +48,9 @@ internal static class SortedSetCommands
         Sets.OnObject("ZREMRANGEBYRANK", 4, Removes | NeedsMajority, "Removes the members in a rank range.",
             arguments => Remove(arguments, By.Rank)),
         Sets.OnObject(
-            "ZREMRANGEBYSCORE", 4, Removes | Available,
+            "ZREMRANGEBYSCORE", 4, Removes | NeedsMajority,
             "Removes the members in a score range.", arguments => Remove(arguments, By.Score)),
-        Sets.OnObject("ZREMRANGEBYLEX", 4, Removes | Available, "Removes the members in a lexicographic range.",
+        Sets.OnObject("ZREMRANGEBYLEX", 4, Removes | NeedsMajority, "Removes the members in a lexicographic range.",
             arguments => Remove(arguments, By.Name)),
         Sets.OnObject("ZPOPMIN", -2, Removes | Fast | ManyIfCounted | NeedsMajority,
             "Pops the members with the lowest scores. [count]",

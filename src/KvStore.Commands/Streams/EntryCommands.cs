@@ -35,14 +35,6 @@ internal static class EntryCommands
         };
     }
 
-    /// <summary>Returns whether XADD depends on the stream's content. An explicit ID must be above all others.</summary>
-    public static bool IsConditionalAdd(Arguments arguments)
-    {
-        var options = OptionsOfAdd(arguments);
-        var hasExplicitId = NewId(arguments, options.IdIndex).HasSequence;
-        return hasExplicitId || !options.Creates || options.Name is not null || options.Trim.NeedsAcknowledgments;
-    }
-
     public static OnObject Trim(Arguments arguments)
     {
         var trim = new StreamTrim();

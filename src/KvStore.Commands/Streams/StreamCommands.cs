@@ -13,21 +13,19 @@ internal static class StreamCommands
 
     public static readonly CommandTableEntry[] All =
     [
-        Streams.OnObject("XADD", -5, Stores | Fast | Available,
+        Streams.OnObject("XADD", -5, Stores | Fast | NeedsMajority,
             "Appends an entry to a stream, and trims it like XTRIM. [NOMKSTREAM] [IDMP|IDMPAUTO]",
-            EntryCommands.Add) with
-        {
-            Tips = CommandTips.Varies,
-            MajorityOptions = new("an explicit ID, NOMKSTREAM, IDMP, IDMPAUTO, ACKED", EntryCommands.IsConditionalAdd),
-        },
-        Streams.OnObject("XTRIM", -4, Removes | Available,
+            EntryCommands.Add) with { Tips = CommandTips.Varies },
+        Streams.OnObject("XTRIM", -4, Removes | NeedsMajority,
             "Removes the oldest entries. MAXLEN|MINID [LIMIT] [KEEPREF|DELREF|ACKED]",
-            EntryCommands.Trim) with { Tips = CommandTips.Varies, MajorityOptions = MajorityOptions.From(1, "ACKED") },
-        Streams.OnObject("XDEL", -3, Removes | Fast | Available, "Removes entries by ID.", EntryCommands.Delete),
-        Streams.OnObject("XDELEX", -5, Removes | Fast | Available, "Like XDEL, with a reply for each ID. [KEEPREF|DELREF|ACKED]",
-            EntryRemoval.Delete) with { MajorityOptions = MajorityOptions.From(1, "ACKED") },
-        Streams.OnObject("XACKDEL", -6, Removes | Fast | Available, "Acknowledges and removes entries. [KEEPREF|DELREF|ACKED]",
-            EntryRemoval.AcknowledgeAndDelete) with { MajorityOptions = MajorityOptions.From(2, "ACKED") },
+            EntryCommands.Trim) with { Tips = CommandTips.Varies },
+        Streams.OnObject("XDEL", -3, Removes | Fast | NeedsMajority, "Removes entries by ID.", EntryCommands.Delete),
+        Streams.OnObject("XDELEX", -5, Removes | Fast | NeedsMajority,
+            "Like XDEL, with a reply for each ID. [KEEPREF|DELREF|ACKED]",
+            EntryRemoval.Delete),
+        Streams.OnObject("XACKDEL", -6, Removes | Fast | NeedsMajority,
+            "Acknowledges and removes entries. [KEEPREF|DELREF|ACKED]",
+            EntryRemoval.AcknowledgeAndDelete),
         Streams.OnObject("XNACK", -7, Stores | Fast | NeedsMajority,
             "Releases pending entries for other consumers. [RETRYCOUNT] [FORCE]",
             PendingCommands.Release),
@@ -54,7 +52,8 @@ internal static class StreamCommands
         Streams.OnObjects("XGROUP", -2, Second, Stores | NeedsMajority,
             "Manages consumer groups: CREATE, SETID, DESTROY, CREATECONSUMER and DELCONSUMER.", GroupCommand.Parse)
             with { Subcommands = GroupCommand.Subcommands },
-        Streams.OnObject("XACK", -4, Removes | Fast | Available, "Acknowledges pending entries.", PendingCommands.Acknowledge),
+        Streams.OnObject("XACK", -4, Removes | Fast | NeedsMajority, "Acknowledges pending entries.",
+            PendingCommands.Acknowledge),
         Streams.OnObject("XPENDING", -3, Reads | Many, "Returns a group's pending entries, or a summary of them. [IDLE]",
             PendingCommands.List) with { Tips = CommandTips.Varies },
         Streams.OnObject("XCLAIM", -6, Stores | Many | NeedsMajority,

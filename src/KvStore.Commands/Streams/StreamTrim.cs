@@ -18,9 +18,6 @@ internal sealed class StreamTrim
     private string? _policy;
     private bool _isApproximate;
 
-    /// <summary>Whether an entry is removed only if all groups have acknowledged it.</summary>
-    public bool NeedsAcknowledgments => _policy == "ACKED";
-
     private bool HasStrategy => _maxLength is not null || _minId is not null;
 
     /// <summary>Parses the option at an index, if it is one, and moves the index to its last argument.</summary>

@@ -11,19 +11,17 @@ internal static class ConditionalCommands
     public static readonly CommandTableEntry[] All =
     [
         Values.OnKey("DIGEST", 2, Reads | Fast, "Returns the hash of the value, for IFDEQ and IFDNE.", _ => Digest),
-        AnyType.OnKey("DELEX", -2, Removes | Fast | Available,
-            "Deletes the key if its value matches. [IFEQ, IFNE, IFDEQ, IFDNE]", Delete)
-            with { MajorityOptions = new("a condition", arguments => arguments.Count > 1) },
-        Values.OnKey("INCREX", -2, Stores | Fast | Available,
+        AnyType.OnKey("DELEX", -2, Removes | Fast | NeedsMajority,
+            "Deletes the key if its value matches. [IFEQ, IFNE, IFDEQ, IFDNE]", Delete),
+        Values.OnKey("INCREX", -2, Stores | Fast | NeedsMajority,
             "Increments within bounds, and changes the expiry. [BYINT, BYFLOAT] [LBOUND] [UBOUND] [SATURATE] [ENX]",
-            arguments => new BoundedIncrement(arguments).Run)
-            with { MajorityOptions = MajorityOptions.From(1, "BYFLOAT", "LBOUND", "UBOUND") },
+            arguments => new BoundedIncrement(arguments).Run),
         AnyType.OnKeys("MSETEX", -4, KeyPositions.None, Stores | Available,
             "Sets several values atomically, with one expiry. [NX, XX]",
             SetAll, KeysOfPairs) with
         {
             Tips = $"{CommandTips.MultiShard} {CommandTips.AllSucceeded}",
-            MajorityOptions = new("NX, XX", HasConditionAfterPairs),
+            MajorityOptions = new("NX, XX, KEEPTTL", DependsOnKeys),
         },
     ];
 
@@ -58,8 +56,8 @@ internal static class ConditionalCommands
             ? [.. new KeyPositions(2, 2 * (int)count, 2).Of(arguments)]
             : [];
 
-    private static bool HasConditionAfterPairs(Arguments arguments) =>
-        arguments.From(1 + 2 * (int)arguments.Integer(0)).Any(option => ArgumentParser.Option(option) is "NX" or "XX");
+    private static bool DependsOnKeys(Arguments arguments) => arguments.From(1 + 2 * (int)arguments.Integer(0))
+        .Any(option => ArgumentParser.Option(option) is "NX" or "XX" or "KEEPTTL");
 
     /// <summary><c>count (key value)... [options]</c></summary>
     private static OnKeys SetAll(Arguments arguments)

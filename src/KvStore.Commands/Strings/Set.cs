@@ -11,7 +11,7 @@ internal sealed record Set(ReadOnlyMemory<byte> Value) : KeyCommand
 {
     /// <summary>The options that make the write, or its reply, depend on the current value.</summary>
     public static readonly MajorityOptions Conditions = MajorityOptions.From(
-        2, "NX", "XX", "IFEQ", "IFNE", "IFDEQ", "IFDNE", "GET");
+        2, "NX", "XX", "IFEQ", "IFNE", "IFDEQ", "IFDNE", "GET", "KEEPTTL");
 
     /// <summary>The command's name, for error messages.</summary>
     public string Name { get; init; } = "SET";

@@ -39,13 +39,14 @@ internal static class StringCommands
         Values.OnKey("GETDEL", 2, Removes | Fast | NeedsMajority, "Returns the value and deletes the key.",
             _ => (current, _) => new Decision(Change.DeletionOf(current), Reply.Of(current))),
         Values.Define("GETEX", -2, KeyPositions.One, Stores | Fast | Available, "Returns the value and changes its expiry.",
-            arguments => arguments.Count == 1 ? Get : Values.CommandOf(Stores, GetAndExpire(arguments))),
+            arguments => arguments.Count == 1 ? Get : Values.CommandOf(Stores, GetAndExpire(arguments)))
+            with { MajorityOptions = new("any option", arguments => arguments.Count > 1) },
         Values.OnKey("APPEND", 3, Stores | Fast | NeedsMajority, "Appends to the value and returns the new length.", Append),
-        Values.OnKey("INCR", 2, Stores | Fast | Available, "Increments by one.", _ => Add(1)),
-        Values.OnKey("DECR", 2, Stores | Fast | Available, "Decrements by one.", _ => Add(-1)),
-        Values.OnKey("INCRBY", 3, Stores | Fast | Available,
+        Values.OnKey("INCR", 2, Stores | Fast | NeedsMajority, "Increments by one.", _ => Add(1)),
+        Values.OnKey("DECR", 2, Stores | Fast | NeedsMajority, "Decrements by one.", _ => Add(-1)),
+        Values.OnKey("INCRBY", 3, Stores | Fast | NeedsMajority,
             "Increments by the given amount.", arguments => Add(arguments.Integer(1))),
-        Values.OnKey("DECRBY", 3, Stores | Fast | Available, "Decrements by the given amount.", arguments =>
+        Values.OnKey("DECRBY", 3, Stores | Fast | NeedsMajority, "Decrements by the given amount.", arguments =>
             Add(arguments.Integer(1) is > long.MinValue and var amount
                 ? -amount
                 : throw new RefusedException("decrement would overflow"))),

@@ -45,6 +45,21 @@ public sealed class OverwriteReadSpec
         Assert.True(read.Versions.StateEquals(Missed));
     }
 
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void Only_a_write_that_needs_the_majority_is_refused_without_a_complete_one(bool needsMajority)
+    {
+        var view = View(Settled(), Without(B));
+        var read = new OverwriteRead(view) { NeedsMajority = needsMajority };
+
+        read.OnAnswer(A, ReadReply.NoInformation);
+        read.OnAnswer(C, ReadReply.NotFound);
+
+        Assert.Equal(!needsMajority, read.MayWrite(view));
+        Assert.False(read.IsWorthRepeating);
+    }
+
     [Fact]
     public void A_slow_primary_is_asked_only_when_the_majority_needs_it()
     {

@@ -18,9 +18,6 @@ public sealed class PutInTermSpec
     private readonly HashSet<NodeId> _unreachable = [];
     private readonly HashSet<NodeId> _slow = [];
     private readonly HashSet<NodeId> _overdue = [];
-    private NodeId _origin = A;
-    private bool _mayBeResent;
-    private bool _isDeposed;
 
     [Fact]
     public void The_first_acknowledgment_accepts_the_proposal_and_the_local_one_completes_the_quorum()
@@ -147,23 +144,22 @@ public sealed class PutInTermSpec
     }
 
     [Fact]
-    public void A_plain_write_uses_fallbacks_once_the_majority_is_unreachable_and_not_while_it_is_slow()
+    public void A_write_in_flight_when_the_majority_becomes_unreachable_is_not_stored_with_fallbacks()
     {
         var put = Proposed();
         _unreachable.Add(B);
-        put.OnHedge(_effects);
-        Assert.Empty(Verdicts());
-        Assert.Equal(2, _effects.OfType<PutEffect.StartHedgeTimer>().Count());
         _slow.Add(C);
         put.OnHedge(_effects);
         Assert.Empty(Verdicts());
+
+        // B and C may have elected a leader, which has applied a repetition of the write.
         _unreachable.Add(C);
         put.OnHedge(_effects);
-        Assert.Equal([ProposalVerdict.Accepted], Verdicts());
-        Assert.Equal([B, C, D, E], Recipients());
-        put.OnAck(A, durable: true, _effects);
-        put.OnAck(D, durable: true, _effects);
-        Assert.Equal(RequestResult.Done, Assert.Single(Replies()).Result);
+
+        Assert.Equal([ProposalVerdict.Unanswered], Verdicts());
+        put.OnRefused(A, Refusal.OutcomeUnknown, Epoch, _effects);
+        Assert.Equal(RequestResult.Unknown, Assert.Single(Replies()).Result);
+        AssertEndedWithoutSpreading();
     }
 
     [Theory]
@@ -197,28 +193,6 @@ public sealed class PutInTermSpec
         put.OnAck(D, durable: true, _effects);
         Assert.Equal(when == "never" ? [B, C] : [B, C, D], Recipients());
         Assert.Equal(when == "never" ? 0 : 1, _effects.OfType<PutEffect.Finish>().Count());
-    }
-
-    [Fact]
-    public void A_write_that_its_client_may_have_resent_is_not_stored_with_fallbacks_alone()
-    {
-        var put = Proposed();
-        _mayBeResent = true;
-        _unreachable.UnionWith([B, C]);
-        put.OnHedge(_effects);
-        Assert.Equal([ProposalVerdict.Unanswered], Verdicts());
-        Assert.Equal([B, C], Recipients());
-    }
-
-    [Fact]
-    public void A_leader_that_has_promised_a_higher_term_stores_no_write_with_fallbacks_alone()
-    {
-        var put = Proposed();
-        _isDeposed = true;
-        _unreachable.UnionWith([B, C]);
-        put.OnHedge(_effects);
-        Assert.Equal([ProposalVerdict.Unanswered], Verdicts());
-        Assert.Equal([B, C], Recipients());
     }
 
     [Fact]
@@ -304,9 +278,8 @@ public sealed class PutInTermSpec
     }
 
     [Fact]
-    public void Fallbacks_do_not_get_a_write_whose_origin_may_repeat_it_on_the_other_side()
+    public void A_leader_that_reaches_no_other_primary_rejects_a_new_write()
     {
-        _origin = B;
         _unreachable.UnionWith([B, C]);
 
         Proposed();
@@ -341,9 +314,6 @@ public sealed class PutInTermSpec
             A, Settled(), quorum, node => !_unreachable.Contains(node), TimeSpan.FromSeconds(5), TimeSpan.FromMilliseconds(50))
         {
             HasTerm = true,
-            Origin = _origin,
-            MayBeResent = () => _mayBeResent,
-            IsDeposed = () => _isDeposed,
             IsSlow = _slow.Contains,
             IsOverdue = _overdue.Contains,
             PrimariesFirst = primariesFirst,

@@ -171,7 +171,7 @@ public sealed class SiteWriteSpec
         var hasTerm = hasFaults && list.IsPrimary(self) && random.Next(2) == 0;
         var put = new PutOperation(self, list, quorum, isUp, 9 * Second, Second)
         {
-            HasTerm = hasTerm, PrimariesFirst = random.Next(2) == 0, Origin = self,
+            HasTerm = hasTerm, PrimariesFirst = random.Next(2) == 0,
         };
         var (effects, sent, stored) = (new List<PutEffect>(), new List<Copy>(), new List<Copy>());
         put.Start(effects);

@@ -85,7 +85,7 @@ public sealed class WriteCountSpec
 
         PutOperation Operation() => new(A, list, quorum, node => !down.Contains(node), 100 * HedgeAfter, HedgeAfter)
         {
-            HasTerm = hasTerm, PrimariesFirst = primariesFirst, Origin = A, IsSlow = slow.Contains, IsOverdue = slow.Contains,
+            HasTerm = hasTerm, PrimariesFirst = primariesFirst, IsSlow = slow.Contains, IsOverdue = slow.Contains,
         };
     }
 }

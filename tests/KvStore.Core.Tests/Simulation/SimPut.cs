@@ -35,8 +35,7 @@ internal sealed class SimPut(SimNode node, BucketKey key, WriteRequest write, Qu
         _operation =
             new PutOperation(node.Id, attempt.PreferenceList, quorum, node.Health.IsReachable, left, TimeSpan.FromSeconds(1))
         {
-            HasTerm = true, IsSlow = node.Health.IsSlow, Origin = attempt.Call.Origin,
-            IsDeposed = () => node.Replica?.Promised > attempt.Mandate.Term,
+            HasTerm = true, IsSlow = node.Health.IsSlow,
         };
         Then(_operation.Start);
     }

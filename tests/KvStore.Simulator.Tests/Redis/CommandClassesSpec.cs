@@ -8,43 +8,26 @@ namespace KvStore.Simulator.Tests.Redis;
 public sealed class CommandClassesSpec
 {
     private const string Text = "GET #; EXPIRETIME #", Hash = "HGETALL #; HEXPIRETIME # FIELDS 2 a b", List = "SORT # ALPHA";
-    private const string Scores = "ZRANGE # 0 -1 WITHSCORES", Elements = "ARSCAN # 0 9", Stream = "XLEN #; XPENDING # g";
+    private const string Scores = "ZRANGE # 0 -1 WITHSCORES", Elements = "ARSCAN # 0 9";
     private const string Session = "SET # old EXAT 2000000000", Fields = "HSET # a 1 b 2 c 3", Members = "ZADD # 1 a 2 b 3 c";
-    private const string Entries =
-        "XADD # 1 f v; XADD # 2 f v; XADD # 3 f v; XGROUP CREATE # g 0; XREADGROUP GROUP g c STREAMS # >";
 
-    /// <summary>Their examples would need a binary payload, or would only read.</summary>
-    private static readonly string[] WithoutExample = ["BITFIELD", "GEORADIUS", "GEORADIUSBYMEMBER", "RESTORE", "SORT"];
+    /// <summary>They are available only in the forms that read.</summary>
+    private static readonly string[] WithoutExample = ["BITFIELD", "GEORADIUS", "GEORADIUSBYMEMBER", "GETEX", "SORT"];
 
     /// <summary>The key is #. The alternatives in brackets are those of the minority and of the majority.</summary>
     private static readonly Case[] Cases =
     [
-        new(Session, "SET # [x|y]", Text), new(Session, "SET # [x|y] KEEPTTL", Text), new(Session, "MSET # [x|y]", Text),
+        new(Session, "SET # [x|y]", Text), new(Session, "MSET # [x|y]", Text),
         new(Session, "SETEX # 900 [x|y]", "GET #"), new(Session, "PSETEX # 900000 [x|y]", "GET #"),
-        new(Session, "MSETEX 1 # [x|y]", Text), new(Session, "DEL #", Text), new(Session, "UNLINK #", Text),
-        new(Session, "DELEX #", Text), new("SET # 5", "INCR #", Text), new("SET # 5", "DECR #", Text),
-        new("SET # 5", "INCRBY # [1|2]", Text), new("SET # 5", "DECRBY # [1|2]", Text), new("SET # 5", "INCREX # BYINT 2", Text),
-        new(Session, "GETEX # EXAT 210000000[1|2]", Text), new(Session, "EXPIREAT # 210000000[1|2]", Text),
-        new(Session, "PEXPIREAT # 210000000[1|2]000", Text), new(Session, "PERSIST #", Text),
-        new(Session, "EXPIRE # 0", Text), new(Session, "PEXPIRE # 0", Text),
-        new(Fields, "HSET # [a|b] x", Hash), new(Fields, "HMSET # [a|b] x", Hash), new(Fields, "HDEL # [a|b]", Hash),
+        new(Session, "MSETEX 1 # [x|y]", Text),
+        new(Fields, "HSET # [a|b] x", Hash), new(Fields, "HMSET # [a|b] x", Hash),
         new(Fields, "HSETEX # EXAT 2000000000 FIELDS 1 [a|b] FNX", Hash),
-        new(Fields, "HGETEX # EXAT 2000000000 FIELDS 1 [a|b]", Hash), new(Fields, "HEXPIRE # 0 FIELDS 1 [a|b]", Hash),
-        new(Fields, "HPEXPIRE # 0 FIELDS 1 [a|b]", Hash), new(Fields, "HEXPIREAT # 2000000000 FIELDS 1 [a|b]", Hash),
-        new(Fields, "HPEXPIREAT # 2000000000000 FIELDS 1 [a|b]", Hash),
-        new($"{Fields}; HEXPIREAT # 2000000000 FIELDS 2 a b", "HPERSIST # FIELDS 1 [a|b]", Hash),
-        new("SADD # a b c", "SADD # [x|y]", List), new("SADD # a b c", "SREM # [a|b]", List),
+        new("SADD # a b c", "SADD # [x|y]", List),
         new("RPUSH # a b c", "LPUSH # [x|y]", List), new("RPUSH # a b c", "RPUSH # [x|y]", List),
-        new("RPUSH # a b c", "LREM # 1 [a|b]", List), new("RPUSH # a b c", "LINSERT # AFTER a [x|y]", List),
-        new(Members, "ZADD # CH 9 [a|NX]", Scores), new(Members, "ZREM # [a|b]", Scores),
-        new(Members, "GEOADD # 1 1 [x|y]", Scores), new(Members, "ZREMRANGEBYSCORE # [1|2] [1|2]", Scores),
-        new("ZADD # 0 a 0 b 0 c 0 d", "ZREMRANGEBYLEX # [-|(c] [(b|+]", Scores),
+        new("RPUSH # a b c", "LINSERT # AFTER a [x|y]", List),
+        new(Members, "ZADD # CH 9 [a|NX]", Scores), new(Members, "GEOADD # 1 1 [x|y]", Scores),
         new("ARSET # 0 a b c", "ARSET # [0|1] x", Elements), new("ARSET # 0 a b c", "ARMSET # [0|5] x", Elements),
-        new("ARSET # 0 a b c", "ARDEL # [0|1]", Elements), new("ARSET # 0 a b c", "ARDELRANGE # [0|1] [0|1]", Elements),
-        new(Entries, "XADD # * f v", Stream), new(Entries, "XADD # 7-* f v", Stream), new(Entries, "XDEL # [1|2]", Stream),
-        new(Entries, "XDELEX # DELREF IDS 1 [1|2]", Stream), new(Entries, "XACK # g [1|2]", Stream),
-        new(Entries, "XACKDEL # g IDS 1 [1|2]", Stream), new(Entries, "XTRIM # MAXLEN [2|1]", Stream),
-        new("SET # 5", "MULTI; INCR #; EXPIREAT # 2000000000 NX; GET #; EXEC", Text),
+        new(Fields, "MULTI; HSET # [a|b] x; HGET # a; EXEC", Hash),
     ];
 
     [Fact]
@@ -83,12 +66,19 @@ public sealed class CommandClassesSpec
     [InlineData("XREADGROUP GROUP g c STREAMS k >; XTRIM k MAXLEN 1 ACKED; XACKDEL k g ACKED IDS 1 1; XGROUP DESTROY k g")]
     [InlineData("SETBIT k 1 1; BITFIELD k SET u8 0 1; PFADD k a; SORT k STORE o; GEORADIUS k 1 1 1 m STORE o; RENAME k o")]
     [InlineData("RESTORE k 0 x; EVAL return 1 k; KV.WRITEIF k ABSENT 0 v; KV.EXEC 1 k 0 0")]
+    [InlineData("INCR k; DECR k; INCRBY k 2; DECRBY k 2; INCREX k; XADD k * f v; XADD k 7-* f v; RESTORE k 0 x REPLACE")]
+    [InlineData("EXPIRE k 5; PEXPIRE k 5; EXPIREAT k 5; PEXPIREAT k 5; PERSIST k; GETEX k EX 5; GETEX k PERSIST")]
+    [InlineData("HEXPIRE k 5 FIELDS 1 f; HPEXPIREAT k 5 FIELDS 1 f; HPERSIST k FIELDS 1 f; HGETEX k EX 5 FIELDS 1 f")]
+    [InlineData("SET k v KEEPTTL; MSETEX 1 k v KEEPTTL; HSETEX k KEEPTTL FIELDS 1 f v")]
+    [InlineData("DEL k; DEL k o; UNLINK k; DELEX k; HDEL k f; SREM k m; ZREM k m; LREM k 1 e; ARDEL k 1; ARDELRANGE k 1 2")]
+    [InlineData("ZREMRANGEBYSCORE k 1 2; ZREMRANGEBYLEX k - +; XDEL k 1; XDELEX k IDS 1 1; XTRIM k MAXLEN 1")]
+    [InlineData("XACK k g 1; XACKDEL k g IDS 1 1")]
     public void These_need_the_majority(string commands) =>
         Assert.All(commands.Split("; "), command => Assert.True(NeedsMajority(command)));
 
     [Theory]
-    [InlineData("SET NX GET; SET k NX EX 5; MSETEX 1 k NX; ZADD NX 1 GT; XADD k * NOMKSTREAM 1-1; XACKDEL k ACKED IDS 1 1")]
-    [InlineData("BITFIELD k GET u8 0; SORT k BY STORE; GEORADIUS k 1 1 1 m; RESTORE k 0 x REPLACE; EXPIRE k 5 NX")]
+    [InlineData("SET NX GET; SET k NX EX 5; MSETEX 1 k NX; ZADD NX 1 GT; SET k KEEPTTL; HSETEX k FIELDS 1 f KEEPTTL")]
+    [InlineData("BITFIELD k GET u8 0; SORT k BY STORE; GEORADIUS k 1 1 1 m")]
     [InlineData("GET k; MGET k o; TOUCH k; GETEX k; XREAD STREAMS k 0; EVAL_RO return 1 k; KV.MEMBERS k 1; KV.EXEC 0")]
     public void These_do_not(string commands) =>
         Assert.All(commands.Split("; "), command => Assert.False(NeedsMajority(command)));

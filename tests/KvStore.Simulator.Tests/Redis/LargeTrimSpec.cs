@@ -29,5 +29,5 @@ public sealed class LargeTrimSpec
         Assert.Empty(await Convergence.Check(world, nodes, [key]));
         await trimmer.Expect("XLEN k", ":199");
         await trimmer.Expect("XPENDING k g - + 9", "*[]");
-    });
+    }, settings: Sides.Unprotected);
 }

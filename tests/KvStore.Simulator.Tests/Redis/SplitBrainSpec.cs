@@ -14,6 +14,12 @@ public sealed class SplitBrainSpec
 
     private static readonly string[] Contested = ["SET {t}lock # NX", "LPOP {t}jobs", "HINCRBY {t}hash f 1", "APPEND {t}text #"];
 
+    private static readonly string[] Unmergeable =
+    [
+        "INCR {t}id", "EXPIRE {t}token 1000", "SET {t}token b KEEPTTL", "XADD {t}events * n 1", "SREM {t}roles admin",
+        "HDEL {t}hash f", "DEL {t}token",
+    ];
+
     /// <summary>Without a delay, the former leader still has its term, and does not know that it is cut off.</summary>
     [Theory]
     [InlineData(0)]
@@ -69,6 +75,107 @@ public sealed class SplitBrainSpec
         await client.Expect("LPOP {t}jobs", "$one");
     });
 
+    /// <summary>Without a delay, the former leader still has its term, so the first outcome may be unknown.</summary>
+    [Theory]
+    [InlineData(0)]
+    [InlineData(15)]
+    public void The_minority_acknowledges_no_increment_expiry_stream_entry_or_removal(int delay) => Run(
+        nodes: 5,
+        async (world, cluster) =>
+        {
+            var sides = await Sides.Connect(cluster);
+            await Prepare(sides.Minority);
+            await sides.Split(delay * Second);
+            await sides.Majority.Expect("SET {t}session anna", "+OK");
+
+            Assert.NotNull(await Delete(sides.Minority, "{t}session"));
+            foreach (var command in Unmergeable)
+                Assert.StartsWith(Refusal, $"{await sides.Minority.Ask(command)}", StringComparison.Ordinal);
+            Assert.StartsWith(Refusal, await Delete(sides.Minority, "{t}session"), StringComparison.Ordinal);
+            await sides.Minority.Expect("SET {t}cart book", "+OK");
+
+            await sides.Heal();
+            await sides.Majority.Expect("MGET {t}id {t}token {t}session {t}cart", "*[$100 $a $anna $book]");
+            await sides.Majority.Expect("EXISTS {t}events {t}roles {t}hash", ":2");
+        });
+
+    [Fact]
+    [Trait("Run", "Release")]
+    public void The_minority_of_a_bucket_without_the_protection_accepts_them() => Run(
+        nodes: 5,
+        async (world, cluster) =>
+        {
+            var sides = await Sides.Connect(cluster);
+            await Prepare(sides.Minority);
+            await sides.Split(15 * Second);
+
+            foreach (var command in Unmergeable) Assert.NotEqual('-', (await sides.Minority.Ask(command)).Kind);
+            Assert.Null(await Delete(sides.Minority, "{t}id"));
+        },
+        settings: Sides.Unprotected);
+
+    [Fact]
+    public void The_minority_deletes_the_versions_that_a_context_covers() => Run(nodes: 5, async (world, cluster) =>
+    {
+        var sides = await Sides.Connect(cluster);
+        var spaces = sides.Minority.Listener.Spaces;
+        await sides.Minority.Expect("SET {t}cart book", "+OK");
+        await sides.Split(15 * Second);
+        var key = new BucketKey(BucketName.Default, Key.Of("{t}cart"));
+        var options = new VersionOptions(spaces.Ring.Buckets.Find(BucketName.Default)!);
+        Assert.True((await spaces.Versions.Read(key, options, CancellationToken.None)).TryGet(out var read, out _));
+
+        var deleted = await spaces.Versions.Write(key, null, options with { Context = read.Context }, CancellationToken.None);
+
+        Assert.Null(deleted.Problem);
+        await sides.Heal();
+        await sides.Majority.Expect("EXISTS {t}cart", ":0");
+    });
+
+    [Fact]
+    public void An_addition_on_the_minority_counts_although_its_stale_copy_has_the_member() => Run(
+        nodes: 5,
+        async (world, cluster) =>
+        {
+            var sides = await Sides.Connect(cluster);
+            await sides.Minority.Expect("SADD {t}set m other", ":2");
+            await sides.Minority.Expect("ZADD {t}scores 1 m", ":1");
+            await sides.Split(15 * Second);
+            await sides.Majority.Expect("SREM {t}set m", ":1");
+            await sides.Majority.Expect("ZADD {t}scores 2 m", ":0");
+            await world.Delay(Second);
+
+            await sides.Minority.Expect("SADD {t}set m", ":0");
+            await sides.Minority.Expect("ZADD {t}scores CH 1 m", ":0");
+
+            await sides.Heal();
+            await sides.Majority.Expect("SISMEMBER {t}set m", ":1");
+            await sides.Majority.Expect("ZSCORE {t}scores m", "$1");
+        });
+
+    [Fact]
+    public void An_addition_on_the_minority_discards_nothing_whose_expiry_the_majority_has_removed() => Run(
+        nodes: 5,
+        async (world, cluster) =>
+        {
+            var sides = await Sides.Connect(cluster);
+            await sides.Minority.Expect("HSET {t}session user anna", ":1");
+            await sides.Minority.Expect("EXPIRE {t}session 20", ":1");
+            await sides.Minority.Expect("HSET {t}fields user anna other 1", ":2");
+            await sides.Minority.Expect("HEXPIRE {t}fields 20 FIELDS 1 user", "*[:1]");
+            await sides.Split(15 * Second);
+            await sides.Majority.Expect("PERSIST {t}session", ":1");
+            await sides.Majority.Expect("HPERSIST {t}fields FIELDS 1 user", "*[:1]");
+            await world.Delay(15 * Second);
+
+            Assert.Equal(RequestResult.NotDone, (await sides.Minority.Ask("HSET {t}session page 2")).Result);
+            await sides.Minority.Expect("HSET {t}fields page 2", ":1");
+
+            await sides.Heal();
+            await sides.Majority.Expect("HGET {t}session user", "$anna");
+            await sides.Majority.Expect("HMGET {t}fields user page", "*[$anna $2]");
+        });
+
     [Fact]
     [Trait("Run", "Release")]
     public void A_worker_whose_pop_is_refused_is_disconnected_and_a_reader_is_not() => Run(nodes: 5, async (world, cluster) =>
@@ -99,8 +206,9 @@ public sealed class SplitBrainSpec
 
         // The read of an available command must not spare the next command its own.
         var client = await cluster.Connect(stale);
-        await client.Expect("PERSIST lock", ":0");
+        await client.Expect("LINSERT lock BEFORE a b", ":0");
         Assert.Equal(RequestResult.NotDone, (await client.Ask("SET lock second NX")).Result);
+        Assert.StartsWith("-TRYAGAIN", await Delete(client, "lock"), StringComparison.Ordinal);
     });
 
     [Fact]
@@ -130,6 +238,23 @@ public sealed class SplitBrainSpec
             await sides.Majority.Expect("SET {t}lock majority NX", "+OK");
         },
         settings: settings);
+
+    private static async Task Prepare(RedisConnection client)
+    {
+        await client.Expect("MSET {t}id 100 {t}token a", "+OK");
+        await client.Expect("SADD {t}roles admin", ":1");
+        await client.Expect("HSET {t}hash f 1", ":1");
+    }
+
+    /// <summary>Deletes a key without a context, as HTTP and the .NET client do. Returns the error, or null.</summary>
+    private static async Task<string?> Delete(RedisConnection client, string name)
+    {
+        var spaces = client.Listener.Spaces;
+        var options = new VersionOptions(spaces.Ring.Buckets.Find(BucketName.Default)!) { Overwrites = true };
+        var key = new BucketKey(BucketName.Default, Key.Of(name));
+        var outcome = await spaces.Versions.Write(key, value: null, options, CancellationToken.None);
+        return outcome.Problem is { } problem ? $"-{problem.Code} {problem.Text}" : null;
+    }
 
     private static async Task<RedisReply[]> Contest(RedisConnection client, string side)
     {

@@ -256,7 +256,7 @@ public sealed class UserCheckerSpec
         var history = new WrittenHistory { IsLastWriterWins = isLastWriterWins, Node = 2 };
         history.Split();
         history.Faults.ClockSkew = Seconds(2);
-        history.Delete(12);
+        history.WriteAfter(history.Siblings(11), 12, Verb.DeleteWithContext);
         history.Node = 0;
         history.Set(13, "a");
         history.Siblings(31);
@@ -319,17 +319,26 @@ public sealed class UserCheckerSpec
     }
 
     [Theory]
-    [InlineData(Verb.Increment, 5, true)]
-    [InlineData(Verb.Increment, 1, false)]
-    [InlineData(Verb.IncrementField, 5, false)]
-    internal void Both_sides_may_count_with_INCR_but_not_with_HINCRBY(Verb verb, long merged, bool isAccepted)
+    [InlineData(Verb.Increment)]
+    [InlineData(Verb.IncrementField)]
+    internal void An_increment_on_a_side_without_the_majority_must_not_miss_an_earlier_one(Verb verb)
     {
         _history.Split();
         _history.Increment(11, verb, 1, UserReply.Latest("1"));
         _history.Node = 2;
         _history.Increment(12, verb, 4, UserReply.Latest("4"));
-        _history.Sum(31, merged);
-        if (isAccepted) _history.IsAccepted();
-        else _history.IsRejectedAs("lost increment");
+        _history.Sum(31, 5);
+        _history.IsRejectedAs("lost increment");
+    }
+
+    [Fact]
+    public void A_delete_on_a_side_without_the_majority_must_not_leave_an_earlier_value()
+    {
+        _history.Split();
+        _history.Set(11, "session");
+        _history.Node = 2;
+        _history.Delete(12);
+        _history.Get(31, "session");
+        _history.IsRejectedAs("undone delete");
     }
 }

@@ -5,8 +5,8 @@ namespace KvStore.Simulator.Expectations;
 /// <list type="number">
 /// <item>A request that reaches a majority of a key's complete primaries sees, or replaces, every write that a majority
 /// acknowledged before it began.</item>
-/// <item>A side without that majority serves possibly stale reads, and accepts unconditional writes, which merge when the
-/// network heals. It refuses the others.</item>
+/// <item>A side without that majority serves possibly stale reads, and accepts unconditional puts and deletes with a
+/// context, which merge when the network heals. It refuses the other writes.</item>
 /// <item>Only another write, a delete or expiry discards an acknowledged write.</item>
 /// </list>
 /// A write from a side without the majority counts once healing has delivered it, and one with an unknown outcome may take

@@ -21,8 +21,11 @@ internal sealed record UserRequest(Verb Verb, string Key)
 
     public bool ReplacesOnlyItsBasis => Verb is Verb.SetWithContext or Verb.DeleteWithContext;
 
+    /// <summary>Whether it replaces only a state that it has read in the same step.</summary>
+    public bool IsConditional => Verb is Verb.SetIfAbsent or Verb.SetIfUnchanged or Verb.GetAndDelete;
+
     /// <summary>Whether a side without the majority must refuse it.</summary>
-    public bool NeedsMajority => Verb is Verb.SetIfAbsent or Verb.SetIfUnchanged or Verb.GetAndDelete or Verb.IncrementField;
+    public bool NeedsMajority => IsConditional || Verb is Verb.Delete or Verb.Increment or Verb.IncrementField;
 
     public override string ToString()
     {

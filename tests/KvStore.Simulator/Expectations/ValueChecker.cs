@@ -103,8 +103,8 @@ internal sealed class ValueChecker
     /// <summary>Conditional writes exclude each other even if neither had ended when the other began.</summary>
     private Violation? CheckOneWinner(UserCall call, List<PossibleWrite> shown, List<PossibleWrite> writes)
     {
-        if (!call.Request.NeedsMajority) return null;
-        foreach (var rival in writes.Where(write => write.Call is { IsAcknowledged: true, Request.NeedsMajority: true }))
+        if (!call.Request.IsConditional) return null;
+        foreach (var rival in writes.Where(write => write.Call is { IsAcknowledged: true, Request.IsConditional: true }))
         {
             if (shown.Find(taken => ValuesFoundBy(rival.Call)!.Contains(taken.Value!)) is { } both)
                 return new("two winners", $"had '{both.Value}' for two writes that each replaced it", call, rival.Call);

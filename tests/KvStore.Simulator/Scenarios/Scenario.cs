@@ -183,6 +183,11 @@ internal sealed record Scenario(string Name, string Description, int Nodes, Func
             IsSloppy = true,
             HasCommands = true,
         },
+        new("commands-split", "counters are incremented while network partitions repeatedly divide five nodes", 5, Splits)
+        {
+            IsSloppy = true,
+            HasCommands = true,
+        },
         new("commands-sick", "counters and strong keys are changed while nodes stall and leaders fail over", 3, Sickness.Many)
         {
             HasCommands = true,

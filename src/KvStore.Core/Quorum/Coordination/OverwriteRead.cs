@@ -8,7 +8,8 @@ namespace KvStore.Core.Coordination;
 /// <summary>
 /// Collects the versions that an overwrite must supersede. After each reply and periodically, the driver reads the key from
 /// <see cref="TakeTargets"/>, and calls <see cref="MayWrite"/>. Owned by one write; not thread-safe.
-/// <para>Invariant: the write runs only if a majority of complete primaries has replied, or no such majority is reachable.</para>
+/// <para>Invariant: the write runs only if a majority of complete primaries has replied, or if no such majority is reachable
+/// and the write does not need one.</para>
 /// </summary>
 /// <param name="start">The coordinator's view at the start.</param>
 internal sealed class OverwriteRead(PartitionView start)
@@ -16,7 +17,14 @@ internal sealed class OverwriteRead(PartitionView start)
     private readonly HashSet<NodeId> _awaited = [.. start.PreferenceList.Primaries.Where(start.IsRoutable)];
     private readonly HashSet<NodeId> _asked = [];
     private int _complete;
+    private int _answered;
     private int _busy;
+
+    /// <summary>Whether the write is refused if no majority of complete primaries is reachable.</summary>
+    public bool NeedsMajority { get; init; }
+
+    /// <summary>Whether another attempt may succeed soon. It cannot if the majority has replied, but is incomplete.</summary>
+    public bool IsWorthRepeating => _busy > 0 || _answered < Majority;
 
     /// <summary>The merge of the replies. It may lack values and members, and must not be stored.</summary>
     public SiblingSet Versions { get; private set; } = SiblingSet.Empty;
@@ -40,6 +48,7 @@ internal sealed class OverwriteRead(PartitionView start)
     {
         if (!_awaited.Remove(from)) return;
         Versions = SiblingSet.Sync(Versions, answer.Set);
+        _answered++;
         if (!answer.Provisional) _complete++;
     }
 
@@ -49,11 +58,12 @@ internal sealed class OverwriteRead(PartitionView start)
         if (refusal is not (Refusal.Unreachable or Refusal.Unreadable)) _busy++;
     }
 
-    /// <summary>Returns true if the write may run, false if its origin must retry, and null while replies are awaited.</summary>
+    /// <summary>Returns true if the write may run, false if it must not, and null while replies are awaited.</summary>
     public bool? MayWrite(PartitionView view)
     {
         if (_complete >= Majority) return true;
         if (_awaited.Any(view.IsRoutable)) return null;
+        if (NeedsMajority) return false;
 
         // A primary that has refused the read may accept the write, and be the only reachable one with the old value.
         return _complete + _busy < Majority;

@@ -17,7 +17,7 @@ internal sealed class ProposalRound
     public IReadOnlyList<NodeId> Awaited => _awaited;
 
     /// <summary>Whether a primary has a newer term or ring, or a reservation that the leader has missed.</summary>
-    public bool IsOutdated { get; private set; }
+    private bool IsOutdated { get; set; }
 
     /// <summary>The last refusal.</summary>
     public Refusal Refusal { get; private set; } = Refusal.Unreachable;

@@ -12,8 +12,8 @@ namespace KvStore.Core.Coordination;
 /// continues until every primary has the write or a hint. The coordinator is a primary or fallback of the key. It does no I/O:
 /// the owning actor (the driver) executes the returned effects in order; not thread-safe.
 /// <para>In a leader's term, the local replica only proposes the write (<see cref="ProposalRound"/>). It stores the write, and
-/// fallbacks and hints get it, only after another primary has acknowledged it. The one exception is
-/// <see cref="MayStoreWithFallbacks"/>.</para>
+/// fallbacks and hints get it, only after another primary has acknowledged it. A leader that is cut off cannot tell
+/// whether its successor has applied a repetition of the write.</para>
 /// <para>Invariants: (1) there is exactly one Reply; (2) Done requires acknowledgments for W distinct primaries, each from the
 /// primary or its fallback; PW of them must come from primaries and DW must be durable; while the partition moves, this holds for
 /// both the old and the new primaries (<see cref="Quorum.Among"/>); (3) NotDone means that no node stores the write; (4) a node
@@ -91,15 +91,6 @@ internal sealed class PutOperation
     /// quorum does not wait for such a node.
     /// </summary>
     public Func<NodeId, bool> IsOverdue { get; init; } = static _ => false;
-
-    /// <summary>The node that received the write from its client. It may retry at a new leader if it loses this one.</summary>
-    public NodeId Origin { get; init; }
-
-    /// <summary>Whether the client's deadline for this attempt has passed, after which it may send the write again.</summary>
-    public Func<bool> MayBeResent { get; init; } = static () => false;
-
-    /// <summary>Whether the local replica has promised a higher term than the write's.</summary>
-    public Func<bool> IsDeposed { get; init; } = static () => false;
 
     /// <summary>
     /// Whether a majority must confirm the term before the minted write is sent. With three primaries, the leader and the first
@@ -310,20 +301,17 @@ internal sealed class PutOperation
             return;
         }
 
-        var wasProposed = _proposal is not null;
-        if (wasProposed)
-            ReviewProposal(_proposal!, effects);
-
         // Fallbacks know no terms. If one got an open proposal, its hint would deliver the write of a deposed leader.
-        if (_proposal is not null)
+        if (_proposal is { } proposal)
+        {
+            ReviewProposal(proposal, effects);
             return;
-        if (_finished || !_quorum.Sloppy)
+        }
+
+        if (!_quorum.Sloppy)
             return;
         foreach (var slot in _slots)
         {
-            // The local replica needs no fallback: it has not acknowledged only because the proposal was accepted just now.
-            if (wasProposed && slot.Primary == _self)
-                continue;
             if (slot.Filled || slot.Fallback is not null)
                 continue;
             if (NextFallback(slot) is { } node)
@@ -484,59 +472,11 @@ internal sealed class PutOperation
     {
         if (proposal.IsWithdrawn)
             return;
-        if (MayStoreWithFallbacks(proposal))
-            Accept(effects);
-        else if (proposal.IsHopeless(_isReachable, IsSlow))
+        if (proposal.IsHopeless(_isReachable, IsSlow))
             proposal.Withdraw(effects);
         else
             effects.Add(new PutEffect.StartHedgeTimer(RecheckAfter));
     }
-
-    /// <summary>
-    /// Whether a proposed plain write may be stored although no other primary has it. This keeps a sloppy quorum writable on the
-    /// minority side of a network partition.
-    /// </summary>
-    private bool MayStoreWithFallbacks(ProposalRound proposal)
-    {
-        if (!_quorum.Sloppy)
-            return false;
-
-        // A stores an INCR with D alone. B and C have no reply to it, which proves to the next leader that it has had no effect,
-        // so its repetition is applied too.
-        if (PrimariesFirst)
-            return false;
-
-        // A primary has reported a newer term or ring, or a reservation. Fallbacks check no term and hold no reservation, so the
-        // write would bypass that refusal.
-        if (proposal.IsOutdated)
-            return false;
-
-        // The origin loses A and repeats the write at B, where another client deletes it. If A and D stored the first attempt,
-        // their hints would bring the value back.
-        var isOriginOnThisSide = Origin == _self || IsHealthy(Origin);
-        if (!isOriginOnThisSide)
-            return false;
-
-        // B has taken over from a slow A, and has applied the origin's repetition. If A then loses B and C, and stored the first
-        // attempt, the write would have two versions.
-        if (IsDeposed())
-            return false;
-
-        // After its deadline, the client itself may have repeated the write on the other side.
-        if (MayBeResent())
-            return false;
-
-        // B and C are only slow, or have refused. Reads and overwrites that reach both would miss the write.
-        if (ReachesRequiredPrimaries)
-            return false;
-
-        // Without a healthy fallback, or without the sites that the quorum needs, the write would be stored and then fail.
-        if (!_preferenceList.Fallbacks.Any(IsHealthy))
-            return false;
-        return _preferenceList.HasSitesFor(_quorum, node => node == _self || (IsHealthy(node) && !_failed.Contains(node)));
-    }
-
-    private bool IsHealthy(NodeId node) => _isReachable(node) && !IsSlow(node);
 
     /// <summary>Finishes because the local replica has refused the write, or has discarded the proposal.</summary>
     private void FinishWithoutLocalStore(ProposalRound proposal, Refusal refusal, List<PutEffect> effects)

@@ -32,6 +32,9 @@ internal class BatchCall(RequestId request, IKeyFunction function, TimeSpan dead
     /// <summary>The term in which it must run; null if it runs without one.</summary>
     public Mandate? Mandate { get; init; }
 
+    /// <summary>Whether it runs without a term because its leader reaches no majority of the primaries.</summary>
+    public bool IsCutOff { get; init; }
+
     /// <summary>The sequence number up to which the sender's requests have finished and will not be retried.</summary>
     public ulong Settled { get; init; }
 

@@ -365,6 +365,11 @@ internal sealed class CommandBatch(ImmutableArray<BatchKey> keys, BucketDefiniti
         }
         var result = Execute(call, time);
         if (result is not { } answer) return false;
+        if (call.IsCutOff && MajorityRule.AppliesTo(_before.AsSpan(0, indexes.Length), _after, Bucket))
+        {
+            Refuse(call, CommandFailure.TooFewPrimaries);
+            return false;
+        }
         if (call.Function.MissingKeys is { IsEmpty: false } missing)
         {
             IsVoid = true;

@@ -24,13 +24,17 @@ internal static class VersionCommands
             request => Write(keys, request, request.Arguments[1])),
         Define("KV.DEL", -2, CommandFlags.Removes | CommandFlags.Available,
             "Deletes the versions in the context. Takes the options of KV.PUT.",
-                request => Write(keys, request, value: null)),
+                request => Write(keys, request, value: null))
+            with { MajorityOptions = new("no CONTEXT", LacksContext) },
     ];
 
     private static RespCommandInfo Define(
         string name, int arity, CommandFlags flags, string summary, Func<RespRequest, ValueTask<RespResult>> execute) =>
         RespCommandGroup.Strings.Async(name, arity, flags, summary, execute)
             with { Keys = KeyPositions.One, InEventual = RedisCompatibility.Exact };
+
+    private static bool LacksContext(Arguments arguments) =>
+        !arguments.From(1).Any(option => ArgumentParser.Option(option) == "CONTEXT");
 
     private static async ValueTask<RespResult> Get(KeyAccess keys, RespRequest request)
     {

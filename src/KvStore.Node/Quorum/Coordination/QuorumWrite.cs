@@ -37,10 +37,6 @@ internal sealed class QuorumWrite(PreferenceList preferenceList, Quorum quorum, 
 
     protected override TimeSpan Deadline => deadline;
 
-    protected override NodeId Origin => write.Envelope.Origin is { IsPeer: true } origin ? origin.Peer : Node.Self;
-
-    protected override TimeSpan StartBy => Put.StartBy ?? Deadline;
-
     private ClientProtocol.Put Put => write.Put;
 
     public override void OnStart()
@@ -126,13 +122,16 @@ internal sealed class QuorumWrite(PreferenceList preferenceList, Quorum quorum, 
     {
         if (!WriteRequest.Overwrites(Put.Mode, write.Bucket.Conflicts)) return OverwriteCheck.None;
         var view = new PartitionView(PreferenceList, Node.IsRoutable, Node.IsSlow, Now);
-        return OverwriteChecks.Choose(view, Quorum, hasTerm: Mandate is not null, Owner.IsHealthy(PreferenceList));
+        var check = OverwriteChecks.Choose(view, Quorum, hasTerm: Mandate is not null, Owner.IsHealthy(PreferenceList));
+
+        // A primary that reconnects in time would accept the unchecked write, and keep the versions that this node lacks.
+        return check == OverwriteCheck.None && write.NeedsMajority ? OverwriteCheck.Read : check;
     }
 
     private void Read(bool readsVersions)
     {
         _read = new ReadBeforeWrite(Node, PreferenceList, Put, Mandate, new TaggedRef(Self, tag: 0));
-        _read.Start(write.EarlierAttempts, Quorum, readsVersions);
+        _read.Start(write.EarlierAttempts, Quorum, readsVersions, write.NeedsMajority);
         WriteIfRead(_read);
     }
 
@@ -163,7 +162,7 @@ internal sealed class QuorumWrite(PreferenceList preferenceList, Quorum quorum, 
         RefusesObjects = !Put.ReplacesObjects,
         Context = Mandate?.Latest > write.Context.Latest ? write.Context with { Latest = Mandate.Latest } : write.Context,
         Policy = write.Bucket.Conflicts,
-        StartBy = StartBy,
+        StartBy = Put.StartBy ?? Deadline,
         ExpiresAt = write.Bucket.DefaultTtl is null ? Put.ExpiresAt : write.Bucket.ExpiryOf(Put.ExpiresAt, Node.Clock.Now),
     };
 
@@ -180,6 +179,9 @@ internal sealed class QuorumWrite(PreferenceList preferenceList, Quorum quorum, 
     public readonly record struct Write(RequestEnvelope Envelope, CausalContext Context, BucketDefinition Bucket)
     {
         public ClientProtocol.Put Put { get; } = (ClientProtocol.Put)Envelope.Request;
+
+        /// <summary>Whether the bucket's split-brain protection applies to it.</summary>
+        public bool NeedsMajority { get; init; }
 
         public Mandate? Mandate => Envelope.Mandate;
 

@@ -43,10 +43,11 @@ internal sealed class ReadBeforeWrite(
     /// <param name="earlier">The attempts to search for, or null.</param>
     /// <param name="quorum">The write's quorum.</param>
     /// <param name="readsVersions">Whether to collect the versions that the write must supersede.</param>
-    public void Start(EarlierAttempts? earlier, Quorum quorum, bool readsVersions)
+    /// <param name="needsMajority">Whether the write must not run without the versions of a complete majority.</param>
+    public void Start(EarlierAttempts? earlier, Quorum quorum, bool readsVersions, bool needsMajority)
     {
         if (earlier is not null) _search = new EarlierWriteSearch(put.Request, earlier, View, quorum);
-        if (readsVersions) _overwrite = new OverwriteRead(View);
+        if (readsVersions) _overwrite = new OverwriteRead(View) { NeedsMajority = needsMajority };
         var epoch = context.Ring.OldestLike(preferenceList.Partition, preferenceList.Epoch);
         _request = new ReplicaProtocol.ReadReplica(epoch, preferenceList.Partition, put.Key, put.Budget)
         {
@@ -115,6 +116,8 @@ internal sealed class ReadBeforeWrite(
         var hasSearched = _search is null ? true : _search.MayWrite(view);
         if (hasSearched == false) IsWorthRepeating = _search!.IsWorthRepeating(view);
         if (hasSearched != true || _overwrite is null) return hasSearched;
-        return _overwrite.MayWrite(view);
+        var hasRead = _overwrite.MayWrite(view);
+        if (hasRead == false) IsWorthRepeating = _overwrite.IsWorthRepeating;
+        return hasRead;
     }
 }

@@ -78,12 +78,6 @@ internal abstract class WriteDriver(PreferenceList preferenceList, Quorum quorum
     /// <inheritdoc cref="PutOperation.OnlyReads"/>
     protected virtual bool OnlyReads => false;
 
-    /// <inheritdoc cref="PutOperation.Origin"/>
-    protected virtual NodeId Origin => Node.Self;
-
-    /// <summary>The deadline of the client's attempt.</summary>
-    protected virtual TimeSpan StartBy => Deadline;
-
     public void Join(QuorumWriteBatch owner, int index) => (Owner, Index) = (owner, index);
 
     public abstract void OnStart();
@@ -203,9 +197,6 @@ internal abstract class WriteDriver(PreferenceList preferenceList, Quorum quorum
             HasTerm = Mandate is not null,
             IsSlow = Node.IsSlow,
             IsOverdue = Node.IsOverdue,
-            Origin = Origin,
-            MayBeResent = () => Now > StartBy,
-            IsDeposed = () => Mandate is { } mandate && Node.Promises.IsAbove(PreferenceList.Partition, mandate.Term),
         });
 
     private void SendVerdict(ProposalVerdict verdict)

@@ -230,15 +230,26 @@ internal sealed class PartitionLeader : IHostedPart
         ReservesSentinelChannels = _context.ReservesSentinelChannels(),
         RecordsChanges = _context.WantsChanges(run.Bucket.Name),
         IsolatedWriter = run.Mandate is null ? IsolatedWriters.NumberOf(_context.Self, _context.Ring, run.Bucket.Quorum) : 0,
+        IsCutOff = IsCutOff(run),
     };
+
+    /// <summary>Where leaders are elected, a command runs without a term only if no majority is reachable.</summary>
+    private bool IsCutOff(in LeaderRun run)
+    {
+        if (run.Mandate is not null) return false;
+        var ring = _context.Ring;
+        return Mandate.IsRequired(ring, ring.PreferenceList(_partition, ring.Replicas), run.Bucket.Quorum);
+    }
 
     private void Call(in LeaderRun run, PartStep step) => Call(run, step.Keys, step);
 
     private void Call(in LeaderRun run, BucketKey[] keys, IKeyFunction function)
     {
         var view = View();
+        var isCutOff = IsCutOff(run);
+
         // The other side of a network partition may have an elected leader, which would take the same lock or element.
-        if (run.Mandate is null && MajorityRule.NeedsTerm(function, run.Bucket, _ring!, _preferenceList))
+        if (isCutOff && MajorityRule.AppliesTo(function, run.Bucket))
         {
             Refuse(run, BadRequestCodec.Temporary(MajorityRule.Refusal(run.Bucket)));
             return;
@@ -252,6 +263,7 @@ internal sealed class PartitionLeader : IHostedPart
             // listed, so the leader cannot prove that the command had no effect.
             EarlierAttempts = request.IsRepeat || function is PartStep ? null : run.EarlierAttempts,
             Mandate = run.Mandate,
+            IsCutOff = isCutOff,
             StartBy = request.StartBy ?? run.Deadline,
             Settled = request.Settled,
             CommittedEffects = function is PartStep { Finishes: true } finish ? _parts.EffectsOf(finish.Step) : null,

@@ -51,8 +51,6 @@ internal sealed record ReplicaContext(
     /// <summary>Lets requests reach a replica without going through its parent.</summary>
     public ReplicaTable Table { get; init; } = new(Current);
 
-    public PromisedTerms Promises { get; } = new();
-
     /// <summary>A reservation waits, is paced, and awaits its reply, each for at most one timeout.</summary>
     public ExchangeWindows Windows { get; } = new(
         () => Settings.Memory.ExchangeBytes / Math.Max(1, Current.Value!.Members.Length - 1),

@@ -209,7 +209,6 @@ internal sealed class ReplicaDisk(ReplicaContext context, PartitionId partition,
     /// <summary>Makes an incarnation, a lease, a fence or a promise durable, regardless of the sync setting.</summary>
     public void SyncMeta(ReplicaEffect effect, ReplicaMeta meta)
     {
-        if (effect is ReplicaEffect.SaveTerm promise) context.Promises.Record(partition, promise.Term);
         if (effect is ReplicaEffect.BeginIncarnation begin)
         {
             BegunIncarnation = Incarnation.Of(context.Self, context.Start.Number, context.Disk.NextTenure());

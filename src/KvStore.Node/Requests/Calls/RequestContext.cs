@@ -104,8 +104,6 @@ internal sealed record RequestContext(
     /// <summary>Direct references to this node's replicas.</summary>
     public ReplicaTable Table { get; init; } = new(Current);
 
-    public PromisedTerms Promises { get; init; } = new();
-
     /// <summary>
     /// Returns the actor that accepts reads and writes of the given epoch for a partition's replica on a local or remote node.
     /// </summary>

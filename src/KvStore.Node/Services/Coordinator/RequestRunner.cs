@@ -2,6 +2,7 @@ using Akka.Actor;
 using KvStore.Core.Calls;
 using KvStore.Core.Elections;
 using KvStore.Core.Identity;
+using KvStore.Core.Leaders;
 using KvStore.Core.Routing;
 using KvStore.Node.Calls;
 using KvStore.Node.Coordination;
@@ -110,7 +111,9 @@ internal sealed class RequestRunner(CoordinatorShard shard, OpenBatches batches,
             return;
         }
 
-        var write = new QuorumWrite.Write(envelope, target.Context, target.Bucket);
+        var needsMajority = MajorityRule.AppliesTo(isDelete: put.Value is null, put.Mode, !put.Context.IsEmpty, target.Bucket)
+            && Mandate.IsRequired(_context.Ring, list, target.Quorum);
+        var write = new QuorumWrite.Write(envelope, target.Context, target.Bucket) { NeedsMajority = needsMajority };
         var wasResent = put.SinceFirstAttempt > TimeSpan.Zero;
         if (wasResent && Mandate.IsRequired(_context.Ring, list, target.Quorum))
         {
@@ -123,7 +126,12 @@ internal sealed class RequestRunner(CoordinatorShard shard, OpenBatches batches,
             var earlier = EarlierAttempts.OfResent(list, (put.StartBy ?? shard.Now) - put.SinceFirstAttempt);
             write = write with { Envelope = envelope with { EarlierAttempts = earlier } };
         }
-        batches.AddWrite(list, target.Quorum, write);
+        if (needsMajority && envelope.Mandate is null)
+        {
+            envelope.Refuse(BadRequestCodec.Temporary(MajorityRule.Refusal(target.Bucket)));
+            return;
+        }
+        batches.AddWrite(list, needsMajority ? MajorityRule.ForWrite(target.Quorum) : target.Quorum, write);
     }
 
     private void RunCommand(in RequestEnvelope envelope, in RequestTarget target)
