@@ -154,8 +154,9 @@ public sealed class BackupFolderSpec
         await cluster.Backup();
         var sure = await cluster.Backup();
         cluster.Nodes[0].IsAway = cluster.Nodes[1].IsAway = true;
-        await cluster.Backup(keep: 1);
-        var last = await cluster.Backup(keep: 1);
+        var risky = new BackupOptions(cluster.Time) { AcceptsGaps = true };
+        await cluster.Backup(risky, keep: 1);
+        var last = await cluster.Backup(risky, keep: 1);
         Assert.Equal([sure.Manifest.Name, last.Manifest.Name], cluster.Folder.Names());
         Assert.Empty(cluster.Verify().Damaged);
     }
