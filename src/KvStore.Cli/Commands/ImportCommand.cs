@@ -182,7 +182,7 @@ internal sealed class ImportCommand
                 + "and possibly more. Run the same command with --resume to continue.");
         }
         ImportOutput.Print(context.WantsJson, plan, import?.Place, clock.Elapsed);
-        return ExitCode.Done;
+        return ImportOutput.ExitCodeAfter(import?.Place.Unsure ?? 0, "key");
     }
 
     private bool Asks(ParseResult parsed) => Confirmation.IsNeeded(parsed, _yes) && !parsed.GetValue(_keep);

@@ -39,6 +39,16 @@ internal static class ImportOutput
                     ? $"\nWith --skip-refused, {things} that cannot be stored are left out and the others are imported." : ""));
     }
 
+    /// <summary>Reports the keys or items that a resumed import has kept without knowing who wrote them.</summary>
+    public static int ExitCodeAfter(long unsure, string noun)
+    {
+        if (unsure == 0) return ExitCode.Done;
+        HttpVerb.Remark(
+            $"kept {ProgressLine.Count(unsure, noun)} near the interruption with other values than in the file. Either clients "
+            + "have written them since, or the import had not replaced them yet. To overwrite them, import the file again.");
+        return ExitCode.Unknown;
+    }
+
     /// <summary>Prints the result. <c>end</c> is null for a dry run, and only a bulk import has a <c>backup</c>.</summary>
     public static void Print(bool wantsJson, ImportPlan plan, ImportPosition? end, TimeSpan took, string? backup = null)
     {

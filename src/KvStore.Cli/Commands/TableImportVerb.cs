@@ -42,7 +42,7 @@ internal sealed class TableImportVerb(
             }
         }
         Report(plan, run?.Place, Math.Round(clock.Elapsed.TotalSeconds, 1));
-        return ExitCode.Done;
+        return ImportOutput.ExitCodeAfter(run?.Place.Unsure ?? 0, "item");
     }
 
     private static string? ReasonOf(Exception problem) => problem is CliException refusal

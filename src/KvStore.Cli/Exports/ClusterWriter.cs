@@ -2,6 +2,7 @@ using KvStore.Cli.Rows;
 using KvStore.Client;
 using KvStore.Client.Requests;
 using KvStore.Commands;
+using KvStore.Commands.Strings;
 using KvStore.Core.Buckets;
 using KvStore.Core.Calls;
 using KvStore.Core.Identity;
@@ -14,8 +15,8 @@ namespace KvStore.Cli.Exports;
 /// <summary>
 /// Writes imported rows to the cluster. A write's request id consists of the import's session and the row's line, also after a
 /// resume. The store treats writes with the same id as one, so a write that reached only a failed node does not become a second
-/// sibling when that node returns. Objects are sent as restore batches, as are strings that replace an object or exceed the
-/// limits of an ordinary write. Thread-safe.
+/// sibling when that node returns. Objects are sent as restore batches, as are strings that replace an object, exceed the
+/// limits of an ordinary write, or must not replace a value. Thread-safe.
 /// </summary>
 internal sealed class ClusterWriter(
     KvClient client, RetryPolicy retries, ulong session, bool keepsExisting, bool isAdmin, CancellationToken cancelled)
@@ -24,6 +25,31 @@ internal sealed class ClusterWriter(
 
     /// <summary>Only an admin may send batches. They would count a value from an earlier import as written, not kept.</summary>
     public bool MayBatch => isAdmin && !keepsExisting;
+
+    /// <summary>Returns a writer for the same import that keeps existing values.</summary>
+    public ClusterWriter Keeping() => new(client, retries, session, keepsExisting: true, isAdmin, cancelled);
+
+    /// <summary>Finds out what has happened to a key that an interrupted run may have written.</summary>
+    /// <param name="bucket">The key's bucket.</param>
+    /// <param name="entry">The key's first entry.</param>
+    /// <param name="began">The nodes' time at the start of the import, in Unix milliseconds.</param>
+    public async Task<KeyHistory> HistoryOf(BucketDefinition bucket, ImportEntry entry, long began)
+    {
+        if (bucket.IsStrong) return keepsExisting ? KeyHistory.Unchanged : KeyHistory.Unknown;
+        var found = await _reader.State(bucket, entry.Rows[0].Key);
+        var isChanged = Array.Exists(found.State!.Siblings.ToArray(), sibling => sibling.Timestamp.Milliseconds >= began);
+        if (!isChanged) return KeyHistory.Unchanged;
+        return found.IsFound || found.Status == ReadStatus.WrongType ? KeyHistory.Written : KeyHistory.Deleted;
+    }
+
+    /// <summary>Returns whether a key holds exactly the entry's strings.</summary>
+    public async Task<bool> Holds(BucketDefinition bucket, ImportEntry entry)
+    {
+        if (entry.Rows[0].Type != ObjectType.Bytes) return false;
+        var stored = await (await _reader.Rows(bucket, entry.Rows[0].Key)).Take(entry.Rows.Count + 1).ToListAsync(cancelled);
+        return stored.Count == entry.Rows.Count && entry.Rows.All(row =>
+            stored.Exists(one => one.Type == ObjectType.Bytes && one.Value.Span.SequenceEqual(row.Value.Span)));
+    }
 
     /// <returns>False if the key already has a value that is kept.</returns>
     public async Task<bool> Write(BucketDefinition bucket, ImportEntry entry)
@@ -36,7 +62,7 @@ internal sealed class ClusterWriter(
         // If this import has already written part of the key, only add to it: a replaced sibling could not be rewritten under the
         // same id.
         var isBegun = Array.Exists(found.State!.Siblings.ToArray(), sibling => client.IsOfSession(sibling.Request, session));
-        if (keepsExisting && found.IsFound && !isBegun) return false;
+        if (keepsExisting && !isBegun) return !found.IsFound && await WriteIfAbsent(bucket, entry);
         foreach (var (index, row) in rows.Index())
         {
             var replaces = index == 0 && !isBegun;
@@ -44,7 +70,7 @@ internal sealed class ClusterWriter(
                 new BucketKey(bucket.Name, row.Key), row.Value, PutOptions.Default, ClusterReader.RequestTimeout)
             {
                 Id = new RequestId(session, (ulong)row.Line),
-                Mode = replaces && !keepsExisting ? WriteMode.Overwrite : WriteMode.WithContext,
+                Mode = replaces ? WriteMode.Overwrite : WriteMode.WithContext,
                 Context = replaces ? found.Context : CausalToken.None,
                 ExpiresAt = row.ExpiresAt,
             };
@@ -77,6 +103,21 @@ internal sealed class ClusterWriter(
         var values = new RestoredValue[part is null ? rows.Count : 1];
         for (var i = 0; i < values.Length; i++) values[i] = new(rows[i].Value, bucket.ExpiryOf(rows[i].ExpiresAt, now));
         return new RestoredKey(rows[0].Key, [.. values], Version: bucket.IsStrong ? 1u : 0u) { Part = part };
+    }
+
+    /// <summary>The key's leader decides, because a client may have written the key since it was read.</summary>
+    private async Task<bool> WriteIfAbsent(BucketDefinition bucket, ImportEntry entry)
+    {
+        if (isAdmin) return await Restore(bucket, entry);
+
+        // Only a batch writes several siblings in one step. The plan refuses them for --keep-existing, and a resumed import
+        // gets here only if a client has just deleted the key.
+        if (entry.Rows is not [var row]) return false;
+        var key = new BucketKey(bucket.Name, row.Key);
+        var write = new WriteIf(row.Value, row.ExpiresAt).On(row.Key);
+        var result = await retries.Until(
+            () => client.Invoke(key, write, cancelled), done => done.Status == ObjectStatus.WrongType ? "" : done.Problem);
+        return result is { IsDone: true, Value: Reply.Integer { Value: 1 } };
     }
 
     private async Task<bool> WriteStrong(BucketDefinition bucket, ImportEntry entry)

@@ -20,6 +20,12 @@ internal sealed record ImportPosition(ulong Session, long Began, long Keys, long
     /// <summary>The buckets of its <see cref="ImportOrder"/>; null if all keys are written in the order of the file.</summary>
     public IReadOnlyList<string>? Sorted { get; init; }
 
+    /// <summary>The <see cref="SendLimit"/>, as a number of keys in the order of writing.</summary>
+    public long Sent { get; init; }
+
+    /// <summary>The number of kept keys whose value may be from before the import.</summary>
+    public long Unsure { get; init; }
+
     /// <summary>The number of keys, in the order of writing, that are fully processed.</summary>
     public long Done => Keys + Expired + Kept;
 
@@ -29,7 +35,8 @@ internal sealed record ImportPosition(ulong Session, long Began, long Keys, long
 
 /// <summary>
 /// Writes the keys of a validated file. Invariants: (1) the session is on disk before the first write; (2) the saved progress
-/// counts only writes that the cluster has acknowledged.
+/// counts only writes that the cluster has acknowledged; (3) a key that an earlier run may have written does not replace a
+/// later value.
 /// </summary>
 internal sealed class Import(ImportPlan plan, Ring ring, ClusterWriter cluster, WorkFolder folder, ImportPosition start)
 {
@@ -38,13 +45,37 @@ internal sealed class Import(ImportPlan plan, Ring ring, ClusterWriter cluster, 
 
     private ImportBatches Batches => field ??= new(ring, cluster.WriteBatch, areSorted: Place.Sorted is not null);
 
+    private ClusterWriter Keeping => field ??= cluster.Keeping();
+
     public ImportPosition Place { get; private set; } = start;
 
     public async Task Run(int? rate, CancellationToken cancelled)
     {
-        using var progress = new ProgressLine();
-        if (Place.Done == 0) Place = Place with { Sorted = rate is null ? BucketsToSort() : null };
+        // The order must stay once a key may have been sent.
+        if (Place is { Done: 0, Sent: 0 }) Place = Place with { Sorted = rate is null ? BucketsToSort() : null };
         folder.Save(Place);
+        var limit = new SendLimit(Place.Done, Place.Sent, SaveSent);
+        try
+        {
+            await WriteAll(limit, rate, cancelled);
+        }
+        catch (Exception problem) when (TransferAbortedException.ReasonOf(problem) is not null)
+        {
+            SaveSent(limit.Exact);
+            throw;
+        }
+        folder.Finish();
+    }
+
+    private void SaveSent(long sent)
+    {
+        Place = Place with { Sent = sent };
+        folder.Save(Place);
+    }
+
+    private async Task WriteAll(SendLimit limit, int? rate, CancellationToken cancelled)
+    {
+        using var progress = new ProgressLine();
         var writes = new RequestWindow<Written>(rate, result =>
         {
             if (result.IsLast) Count(result);
@@ -59,7 +90,7 @@ internal sealed class Import(ImportPlan plan, Ring ring, ClusterWriter cluster, 
         foreach (var entry in Entries(progress, cancelled).SkipWhile(entry => !entry.IsFirst || done-- > 0))
         {
             var bytes = entry.Bytes;
-            if (entry.IsSmall && IsBatched(BucketOf(entry)))
+            if (!limit.IsNextRepeated && entry.IsSmall && IsBatched(BucketOf(entry)))
             {
                 if (Place.Sorted is not null && EndsRange(group, entry)) await StartGroup();
                 group.Add(entry);
@@ -69,15 +100,15 @@ internal sealed class Import(ImportPlan plan, Ring ring, ClusterWriter cluster, 
                 continue;
             }
             await StartGroup();
-            await writes.Start(bytes, () => last = entry.IsFirst ? Write(entry) : WriteAfter(last, entry), cancelled);
+            await writes.Start(bytes, () => last = entry.IsFirst ? WriteFirst(entry, limit) : WriteAfter(last, entry), cancelled);
         }
         await StartGroup();
         await writes.Finish();
-        folder.Finish();
 
         async Task StartGroup()
         {
-            if (group.Count > 0) await writes.Start(groupBytes + (KeyOverhead * group.Count), () => Write(group), cancelled);
+            if (group.Count > 0)
+                await writes.Start(groupBytes + (KeyOverhead * group.Count), () => Write(group, limit), cancelled);
             (group, groupBytes) = ([], 0);
         }
     }
@@ -110,6 +141,7 @@ internal sealed class Import(ImportPlan plan, Ring ring, ClusterWriter cluster, 
         Rows = Place.Rows + result.Values,
         Expired = Place.Expired + result.Expired,
         Kept = Place.Kept + result.Kept,
+        Unsure = Place.Unsure + result.Unsure,
     };
 
     /// <summary>
@@ -123,8 +155,9 @@ internal sealed class Import(ImportPlan plan, Ring ring, ClusterWriter cluster, 
 
     private List<FileRow> LivingRows(ImportEntry entry) => entry.RowsToWrite(plan.Now);
 
-    private async Task<Written> Write(List<ImportEntry> group)
+    private async Task<Written> Write(List<ImportEntry> group, SendLimit limit)
     {
+        limit.BeforeSending(group.Count);
         var (keys, values) = (new List<(BucketDefinition, RestoredKey)>(group.Count), 0L);
         foreach (var entry in group)
         {
@@ -137,20 +170,45 @@ internal sealed class Import(ImportPlan plan, Ring ring, ClusterWriter cluster, 
         return written;
     }
 
-    private async Task<Written> Write(ImportEntry entry) =>
+    private Task<Written> WriteFirst(ImportEntry entry, SendLimit limit)
+    {
+        var isRepeated = limit.IsNextRepeated;
+        limit.BeforeSending(1);
+        return isRepeated ? WriteAgain(entry) : Write(entry, cluster);
+    }
+
+    /// <summary>Writes a key that an earlier run may have written, and that a client may have changed since.</summary>
+    private async Task<Written> WriteAgain(ImportEntry entry)
+    {
+        var history = await cluster.HistoryOf(BucketOf(entry), entry, Place.Began);
+        if (history == KeyHistory.Unchanged) return await Write(entry, cluster);
+        if (history == KeyHistory.Deleted && LivingRows(entry).Count > 0) return new Written(entry.IsLast, Kept: 1);
+        var written = await Write(entry, Keeping);
+        if (written.Kept == 0) return written;
+        if (await cluster.Holds(BucketOf(entry), entry)) return new Written(entry.IsLast, Keys: 1, entry.Rows.Count);
+        return written with { Unsure = history == KeyHistory.Unknown ? 1 : 0 };
+    }
+
+    private async Task<Written> Write(ImportEntry entry, ClusterWriter writer) =>
         LivingRows(entry) is not { Count: > 0 } living ? new Written(entry.IsLast, Expired: 1)
-        : await cluster.Write(BucketOf(entry), entry with { Rows = living })
-            ? new Written(entry.IsLast, Keys: 1, living.Sum(row => row.Values))
+        : await writer.Write(BucketOf(entry), entry with { Rows = living })
+            ? new Written(entry.IsLast, Keys: 1, living.Sum(row => row.Values)) { Writer = writer }
             : new Written(entry.IsLast, Kept: 1);
 
     private async Task<Written> WriteAfter(Task<Written> earlier, ImportEntry entry)
     {
         var before = await earlier;
         if (before.Keys == 0) return before with { IsLast = entry.IsLast };
-        var part = await Write(entry);
+        var part = await Write(entry, before.Writer!);
         return part.Keys > 0 ? part with { Values = before.Values + part.Values } : part;
     }
 
     /// <summary>The outcome for a group of keys, or the cumulative one for a key up to one of its entries.</summary>
-    private readonly record struct Written(bool IsLast, long Keys = 0, long Values = 0, long Expired = 0, long Kept = 0);
+    private readonly record struct Written(bool IsLast, long Keys = 0, long Values = 0, long Expired = 0, long Kept = 0)
+    {
+        public long Unsure { get; init; }
+
+        /// <summary>The writer of an object's first part, which must also write the others.</summary>
+        public ClusterWriter? Writer { get; init; }
+    }
 }

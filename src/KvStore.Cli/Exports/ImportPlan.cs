@@ -339,6 +339,8 @@ internal sealed class ImportPlan(Stream file, ImportOptions options, ImportTarge
         if (rights.Role == Role.Admin || !rights.Allows(Access.InBucket(Role.Write, entry.Bucket))) return null;
         if (!rights.Allows(Access.ToKey(Role.Write, entry.Bucket, first.Key.Span)))
             return $"Account '{name}' may not write this key. Use another account, or --match.";
+        if (options.KeepsExisting && first.Type == ObjectType.Bytes && entry.Rows.Count > 1)
+            return "Only an admin can import siblings with --keep-existing. Use another account, or --latest-sibling.";
         return first.Type == ObjectType.Bytes && entry.FitsWrites(target.WriteLimit)
             ? null
             : "Only an admin can import an object, or a value beyond the limits of a write. Use another account.";

@@ -50,12 +50,13 @@ internal sealed class TableClient(FailoverClient nodes, CancellationToken cancel
         return ([.. page.Items("items")], page.Text("next"));
     }
 
-    /// <summary>Puts items, given as JSON, and returns the number of those that were kept instead.</summary>
-    public async Task<int> Write(TargetTable table, IEnumerable<string> items, bool keepsExisting)
+    /// <summary>Puts items, given as JSON, and returns how many were kept instead, and how many of those were equal.</summary>
+    public async Task<(int Kept, int Equal)> Write(TargetTable table, IEnumerable<string> items, bool keepsExisting)
     {
         var path = $"{PathOf(table.Name)}/items?keep_existing={keepsExisting}&allow_unindexed={table.Unindexed > 0}";
         var body = System.Text.Encoding.UTF8.GetBytes($"{{\"items\":[{string.Join(',', items)}]}}");
-        return (await Send(HttpMethod.Post, path, body)).Number("kept");
+        var reply = await Send(HttpMethod.Post, path, body);
+        return (reply.Number("kept"), reply.Number("kept_equal"));
     }
 
     public void Dispose() => nodes.Dispose();

@@ -202,8 +202,8 @@ internal sealed class TableEndpoints(KvNode node, ITableService tables, TableImp
         Batch.Validate(json);
         var items = json.Elements("items").ConvertAll(JsonValueReader.ReadItem);
         if (!MayHaveTables) throw new TableException(TableError.TableNotFound);
-        var kept = await import.Write(name, items, keepsExisting, checksIndexes: !allowsUnindexed);
-        return Results.Json(new { schema = 1, outcome = "done", written = items.Count - kept, kept });
+        var (kept, equal) = await import.Write(name, items, keepsExisting, checksIndexes: !allowsUnindexed);
+        return Results.Json(new { schema = 1, outcome = "done", written = items.Count - kept, kept, kept_equal = equal });
     });
 
     private async Task<TableDefinition?> Find(string name) => MayHaveTables ? await tables.FindTable(name) : null;

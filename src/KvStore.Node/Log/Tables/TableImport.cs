@@ -9,13 +9,15 @@ namespace KvStore.Node.Tables;
 /// <summary>Puts a batch of items into an existing table. Thread-safe.</summary>
 internal sealed class TableImport(TableService tables)
 {
-    /// <summary>Checks all items, writes them concurrently, and returns the number of those that were kept instead.</summary>
+    /// <summary>Checks all items, and writes them concurrently.</summary>
+    /// <returns>The number of items that were kept instead, and of those among them that equal the given ones.</returns>
     /// <param name="name">The table.</param>
     /// <param name="items">The items, whose keys must differ.</param>
     /// <param name="keepsExisting">Whether an item is written only if the table has none with its key.</param>
     /// <param name="checksIndexes">False accepts an item that does not fit an index, as if it were older than that index.</param>
     /// <exception cref="TableException">The batch may be incomplete, and can be repeated.</exception>
-    public async Task<int> Write(string name, IReadOnlyList<Item> items, bool keepsExisting, bool checksIndexes)
+    public async Task<(int Kept, int Equal)> Write(
+        string name, IReadOnlyList<Item> items, bool keepsExisting, bool checksIndexes)
     {
         var puts = items.Select(item => PutItemRequest.Of(name, item)).ToList();
         var current = await tables.Check(name, table =>
@@ -26,11 +28,13 @@ internal sealed class TableImport(TableService tables)
         var isAbsent = new Expression(Operator.NotExists, new Expression(DocumentPath.Of(current.Key.Partition.Name)));
         var condition = keepsExisting ? new Condition(isAbsent) : null;
         var results = await TableFailures.WhenAllWritten(
-            puts.Select(put => tables.WriteItem(put with { Condition = condition }, table => KeyOf(table, put.Item))));
+            puts.Select(put => tables.WriteItem(
+                put with { Condition = condition, ReturnsItemOnFailure = true }, table => KeyOf(table, put.Item))));
         var errors = results.Select(written => written.Result.Error).OfType<TableError>().ToList();
-        return errors.Find(error => error.Type != ErrorType.ConditionalCheckFailed) is { } failure
-            ? throw new TableException(failure)
-            : errors.Count;
+        if (errors.Find(error => error.Type != ErrorType.ConditionalCheckFailed) is { } failure)
+            throw new TableException(failure);
+        var equal = results.Zip(items, (written, item) => written.Result.Error?.Item?.Bytes.Span.SequenceEqual(item.Bytes.Span));
+        return (errors.Count, equal.Count(isEqual => isEqual == true));
 
         ItemKey KeyOf(TableDefinition table, Item item) =>
             (checksIndexes ? null : table.Key.KeyOf(item)) ?? KeyChecks.CheckItem(table, item);

@@ -1,0 +1,16 @@
+namespace KvStore.Cli.Exports;
+
+/// <summary>What has happened to a key since an import began.</summary>
+internal enum KeyHistory
+{
+    Unchanged,
+
+    /// <summary>The import or a client has written it.</summary>
+    Written,
+
+    /// <summary>It was written or deleted, and has no value now.</summary>
+    Deleted,
+
+    /// <summary>Its bucket does not record when a key was written.</summary>
+    Unknown,
+}

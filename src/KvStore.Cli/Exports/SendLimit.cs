@@ -1,0 +1,32 @@
+namespace KvStore.Cli.Exports;
+
+/// <summary>
+/// Bounds the keys or items that an import may have sent. The bound is saved before they are sent, so that a resumed import knows
+/// which of them it must not overwrite. Not thread-safe.
+/// </summary>
+/// <param name="done">The number that earlier runs have finished.</param>
+/// <param name="earlier">The bound that earlier runs have saved.</param>
+/// <param name="save">Saves a new bound durably.</param>
+internal sealed class SendLimit(long done, long earlier, Action<long> save)
+{
+    /// <summary>The bound runs ahead by this many requests, because saving it syncs the disk.</summary>
+    private const int RequestsAhead = 8, MinAhead = 1024;
+
+    private readonly long _earlier = earlier;
+    private long _saved = earlier;
+    private long _started = done;
+
+    /// <summary>Whether an earlier run may have sent the next key or item.</summary>
+    public bool IsNextRepeated => _started < _earlier;
+
+    /// <summary>The lowest valid bound, which a run saves when it stops.</summary>
+    public long Exact => Math.Max(_started, _earlier);
+
+    public void BeforeSending(int count)
+    {
+        _started += count;
+        if (_started <= _saved) return;
+        _saved = _started + Math.Max(MinAhead, RequestsAhead * count);
+        save(_saved);
+    }
+}
