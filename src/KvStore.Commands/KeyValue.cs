@@ -28,6 +28,9 @@ internal readonly record struct KeyValue(bool Exists, ReadOnlyMemory<byte> Bytes
     /// <summary>Outside strong buckets, a number that differs after each change of the key, or 0 if nothing is stored.</summary>
     public ulong Stamp { get; init; }
 
+    /// <summary>Whether it is a collection that a restore or an import has written only in part.</summary>
+    public bool IsPartlyRestored { get; init; }
+
     /// <summary>Whether a key without a value has an earlier sibling, which only readers of all siblings still see.</summary>
     public bool HasHiddenValue { get; init; }
 

@@ -50,7 +50,7 @@ internal sealed class MissingTables(
 
         // The earlier run may have created it without finishing its items.
         var isPending = marker.Next == 0 && marker.Scope?.Tables.Contains(table.Name) != false;
-        if (isPending) return true;
+        if (isPending || await target.IsUnfinished(table.Name, cancelled)) return true;
 
         var isRecreated = marker.TablesUntil > 0 && createdAt > marker.TablesUntil;
         var isInUse = await target.HasItems(table.Name, cancelled);

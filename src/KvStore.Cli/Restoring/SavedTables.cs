@@ -68,7 +68,8 @@ internal sealed class SavedTables(MergedBackup backup, RestoreSelection selectio
         TargetCluster target, IEnumerable<BackupPart> parts, bool replaces, Action<long> progress, CancellationToken cancelled)
     {
         var mode = replaces ? ItemBatchMode.Replace : ItemBatchMode.Keep;
-        foreach (var table in Definitions) await target.Write(BatchOf(table, mode, []), cancelled);
+        var status = target.HidesUnfinishedTables ? TableStatus.Creating : TableStatus.Active;
+        foreach (var table in Definitions) await target.Write(BatchOf(table with { Status = status }, mode, []), cancelled);
         var (sent, done) = (new Queue<Task<OutcomeCounts>>(), default(OutcomeCounts));
         foreach (var batch in Batches(parts.Where(part => part.Bucket.Name == TableBucket.Name).SelectMany(ItemsOf), mode))
         {
@@ -76,7 +77,12 @@ internal sealed class SavedTables(MergedBackup backup, RestoreSelection selectio
             sent.Enqueue(target.Write(batch, cancelled));
             progress(done.All);
         }
-        return (await Task.WhenAll(sent)).Aggregate(done, (sum, more) => sum.Plus(more));
+        done = (await Task.WhenAll(sent)).Aggregate(done, (sum, more) => sum.Plus(more));
+
+        // A table that was itself being restored at the time of the backup still lacks items.
+        foreach (var table in Definitions.Where(one => target.HidesUnfinishedTables && one.Status != TableStatus.Creating))
+            await target.Write(BatchOf(table, ItemBatchMode.Finish, []), cancelled);
+        return done;
     }
 
     public IEnumerable<(ulong Table, Item Item)> ItemsOf(BackupPart part) =>

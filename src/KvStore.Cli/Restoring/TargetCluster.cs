@@ -33,6 +33,9 @@ internal sealed class TargetCluster : IDisposable
     /// </summary>
     public DateTimeOffset Time { get; private set; }
 
+    /// <summary>Whether a table can stay in the status CREATING until it has all its items.</summary>
+    public bool HidesUnfinishedTables => _nodes.Status.Number("level") >= ClusterVersion.V7;
+
     public static async Task<TargetCluster> Open(ClusterAccess cluster, CancellationToken cancelled)
     {
         var nodes = await FailoverClient.Open(cluster, Timeout, cancelled);
@@ -102,6 +105,13 @@ internal sealed class TargetCluster : IDisposable
         var reply = await Occupation("table", table, cancelled);
         if (!reply.Is("occupied")) return null;
         return reply.TryGetProperty("created_at", out var time) ? time.GetInt64() : 0;
+    }
+
+    /// <summary>Whether a restore has yet to finish a table, which must exist.</summary>
+    public async Task<bool> IsUnfinished(string table, CancellationToken cancelled)
+    {
+        var reply = await Insist(endpoint => endpoint.Send(HttpMethod.Get, $"/v1/tables/{table}", cancelled), cancelled);
+        return reply.GetProperty("table").Text("TableStatus") == "CREATING";
     }
 
     public async Task<bool> HasItems(string table, CancellationToken cancelled)

@@ -2,12 +2,16 @@ using KvStore.Tables.Definitions;
 
 namespace KvStore.Tables.Catalogue;
 
-/// <summary>The life cycle of a definition. It assigns the ids, versions and statuses, whatever a request says of them.</summary>
+/// <summary>
+/// The life cycle of a definition. It assigns the ids, versions and statuses, whatever a request says of them, except that
+/// a restore keeps its table <see cref="TableStatus.Creating"/> until it has all items.
+/// </summary>
 internal static class DefinitionChanges
 {
     public static TableDefinition Created(TableDefinition requested, ulong id, long now) => requested with
     {
-        Id = id, Version = 1, SchemaVersion = 1, Status = TableStatus.Active, CreatedAt = now,
+        Id = id, Version = 1, SchemaVersion = 1, CreatedAt = now,
+        Status = requested.Status == TableStatus.Creating ? TableStatus.Creating : TableStatus.Active,
         LastIndexId = (uint)requested.Indexes.Count,
         Stream = requested.ActiveStream is { } stream ? new StreamDefinition(CreatedAt: 0, stream.View) : null,
         Indexes = [.. requested.Indexes.Select((index, i) => index with { Id = (uint)i + 1, Status = IndexStatus.Active })],
@@ -37,6 +41,7 @@ internal static class DefinitionChanges
         return current with
         {
             Version = current.Version + 1, SchemaVersion = current.SchemaVersion + (changesSchema ? 1u : 0u),
+            Status = requested.Status == TableStatus.Active ? TableStatus.Active : current.Status,
             LastIndexId = lastId, Indexes = indexes, TimeToLiveAttribute = requested.TimeToLiveAttribute,
             AttributeDefinitions = requested.AttributeDefinitions, DeletionProtection = requested.DeletionProtection,
             Tags = requested.Tags, Settings = requested.Settings, Stream = stream,

@@ -16,7 +16,7 @@ internal sealed record ItemBatch(TableDefinition Table, ItemBatchMode Mode, IRea
     public static ItemBatch? Decode(ReadOnlyMemory<byte> bytes)
     {
         var reader = new FieldReader(bytes);
-        var (table, mode) = (DefinitionCodec.Read(ref reader), (ItemBatchMode)reader.Count((int)ItemBatchMode.Replace));
+        var (table, mode) = (DefinitionCodec.Read(ref reader), (ItemBatchMode)reader.Count((int)ItemBatchMode.Finish));
         var items = new Item[reader.Count(MaxItems)];
         for (var i = 0; i < items.Length; i++) items[i] = Item.Read(ref reader);
         var fit = Array.TrueForAll(items, item => item.Size <= ItemLimits.ItemBytes && table.Key.KeyOf(item) is not null);
@@ -43,4 +43,7 @@ internal enum ItemBatchMode
     /// <summary>Keeps the items that exist.</summary>
     Keep = 1,
     Replace = 2,
+
+    /// <summary>Activates a table that was created as <see cref="TableStatus.Creating"/>. From cluster version 7.</summary>
+    Finish = 3,
 }

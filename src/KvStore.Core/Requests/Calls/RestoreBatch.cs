@@ -117,7 +117,7 @@ internal sealed record RestoreBatch(ImmutableArray<RestoredKey> Keys, bool Repla
         {
             Members = members,
             Restored = key,
-            RestoreMark = part.MarkAfter(found.RestoreMark, RunId),
+            RestoreMark = part.MarkAfter(found.RestoreMark, RunId, continues),
         };
         return outcome;
     }

@@ -51,9 +51,11 @@ internal sealed record RestoredPart(Members Members, ulong Source, bool IsFirst 
         mark == Mark(run, isComplete: true) || mark == Mark(run, isComplete: false);
 
     /// <summary>
-    /// Returns the mark after this part. A part that is repeated after the last one leaves the object complete.
+    /// Returns the mark after this part. A part that is added to a complete object is a repetition, and must not make the object
+    /// unavailable again.
     /// </summary>
-    internal RequestId MarkAfter(RequestId before, uint run) => Mark(run, IsLast || before == Mark(run, isComplete: true));
+    internal RequestId MarkAfter(RequestId before, uint run, bool continues) =>
+        Mark(run, isComplete: IsLast || (continues && !IsUnfinished(before)));
 
     private RequestId Mark(uint run, bool isComplete) => new(Source | 1, 2UL * run + (isComplete ? 2u : 1u));
 }

@@ -37,6 +37,7 @@ internal sealed class StrongCommandFunction(
             {
                 Type = found.Type,
                 Members = found.Members,
+                IsPartlyRestored = RestoredPart.IsUnfinished(found.RestoreMark),
                 Floor = IsRead ? 0 : FloorOf(batch, found),
             };
         }

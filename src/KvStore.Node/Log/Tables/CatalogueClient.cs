@@ -32,12 +32,15 @@ internal sealed class CatalogueClient(ITableSender sender)
         return entry;
     }
 
-    /// <summary>Returns a definition that passes a check, and the result of that check.</summary>
+    /// <summary>
+    /// Returns a definition that passes a check, and the check's result. Only a restore finds a table that is being created.
+    /// </summary>
     public async ValueTask<(TableDefinition Table, T Result)> Resolve<T>(
-        string name, Func<TableDefinition, T> check, TimeSpan deadline)
+        string name, Func<TableDefinition, T> check, TimeSpan deadline, bool isRestore = false)
     {
-        if (_cache.TryGetValue(name, out var cached) && Passes(cached, check, out var result)) return (cached, result);
-        var current = Live(await Find(name, isConsistent: true, deadline)).Table;
+        if (_cache.TryGetValue(name, out var cached) && IsUsable(cached, isRestore) && Passes(cached, check, out var result))
+            return (cached, result);
+        var current = Usable(await Find(name, isConsistent: true, deadline), isRestore).Table;
         return (current, check(current));
     }
 
@@ -45,10 +48,10 @@ internal sealed class CatalogueClient(ITableSender sender)
     public async Task<(CatalogueEntry Entry, T Result)> ResolveEntry<T>(
         string name, bool isConsistent, Func<TableDefinition, T> check, TimeSpan deadline)
     {
-        if (!isConsistent && await Find(name, isConsistent, deadline) is { Table.Status: not TableStatus.Deleting } recent
+        if (!isConsistent && await Find(name, isConsistent, deadline) is { } recent && IsUsable(recent.Table, isRestore: false)
             && Passes(recent.Table, check, out var result))
             return (recent, result);
-        var current = Live(await Find(name, isConsistent: true, deadline));
+        var current = Usable(await Find(name, isConsistent: true, deadline), isRestore: false);
         return (current, check(current.Table));
     }
 
@@ -115,8 +118,12 @@ internal sealed class CatalogueClient(ITableSender sender)
         }
     }
 
-    private static CatalogueEntry Live(CatalogueEntry? entry) =>
-        entry is { Table.Status: not TableStatus.Deleting } ? entry : throw new TableException(TableError.TableNotFound);
+    /// <summary>As in DynamoDB, a table that is being created is not found. A client would see only some of its items.</summary>
+    private static bool IsUsable(TableDefinition table, bool isRestore) =>
+        table.Status != TableStatus.Deleting && (isRestore || table.Status != TableStatus.Creating);
+
+    private static CatalogueEntry Usable(CatalogueEntry? entry, bool isRestore) =>
+        entry is not null && IsUsable(entry.Table, isRestore) ? entry : throw new TableException(TableError.TableNotFound);
 
     private static TableDefinition Limited(TableDefinition table)
     {

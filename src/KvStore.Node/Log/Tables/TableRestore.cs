@@ -22,12 +22,26 @@ internal sealed class TableRestore(TableService tables)
     public async Task<RestoreOutcome[]> Write(ItemBatch batch)
     {
         var saved = batch.Table;
+        if (batch.Mode == ItemBatchMode.Finish)
+        {
+            await Finish(saved.Name);
+            return [];
+        }
+
         // While a table of that name is being deleted, the creation fails and the batch is repeated.
         if (await tables.FindTable(saved.Name) is { Status: not TableStatus.Deleting } existing) CheckKey(existing, saved);
         else if (batch.Mode != ItemBatchMode.Check) await tables.CreateTable(saved);
         return batch.Mode == ItemBatchMode.Check
             ? []
             : await TableFailures.WhenAllWritten(batch.Items.Select(item => Write(batch, item)));
+    }
+
+    private async Task Finish(string name)
+    {
+        var table = await tables.FindTable(name);
+        if (table is null or { Status: TableStatus.Deleting })
+            throw TableException.Validation($"table '{name}' was deleted while it was restored. Restore it again.");
+        if (table.Status == TableStatus.Creating) await tables.Activate(name);
     }
 
     private static void CheckKey(TableDefinition existing, TableDefinition saved)
@@ -43,10 +57,10 @@ internal sealed class TableRestore(TableService tables)
         var saved = batch.Table;
         var isAbsent = new Expression(Operator.NotExists, new Expression(DocumentPath.Of(saved.Key.Partition.Name)));
         var put = new PutItemRequest(saved.Name, item);
-        var (result, _) = await tables.WriteItem(put with { Condition = new Condition(isAbsent) }, KeyIn);
+        var (result, _) = await tables.WriteItem(put with { Condition = new Condition(isAbsent) }, KeyIn, isRestore: true);
         if (result.Error is null) return RestoreOutcome.Restored;
         if (batch.Mode == ItemBatchMode.Keep) return RestoreOutcome.Kept;
-        await tables.WriteItem(put, KeyIn);
+        await tables.WriteItem(put, KeyIn, isRestore: true);
         return RestoreOutcome.Replaced;
 
         ItemKey KeyIn(TableDefinition table)

@@ -73,6 +73,10 @@ internal sealed class TableService(ITableSender sender, bool waitsForIndexes) : 
         string name, Func<TableDefinition, TableDefinition> change, RequestToken? invocation = null) =>
         _catalogue.Change(name, invocation?.Name, table => change(table) with { Status = table.Status });
 
+    /// <summary>Lets clients use a table that a restore has filled.</summary>
+    public Task<TableDefinition?> Activate(string name) =>
+        _catalogue.Change(name, receipt: null, table => table with { Status = TableStatus.Active });
+
     public Task<TableDefinition?> DeleteTable(string name, Action<TableDefinition> check, RequestToken? invocation = null) =>
         _catalogue.Change(name, invocation?.Name, table =>
         {
@@ -106,7 +110,7 @@ internal sealed class TableService(ITableSender sender, bool waitsForIndexes) : 
 
     /// <summary>Applies a write with another check than its own. The check returns the item's key.</summary>
     public async Task<(ItemWriteResult Result, TableDefinition Table)> WriteItem(
-        ItemWrite request, Func<TableDefinition, ItemKey> check, RequestToken? invocation = null)
+        ItemWrite request, Func<TableDefinition, ItemKey> check, RequestToken? invocation = null, bool isRestore = false)
     {
         var (used, reply) = await Run(request.TableName, table =>
         {
@@ -116,7 +120,7 @@ internal sealed class TableService(ITableSender sender, bool waitsForIndexes) : 
                 Receipt = invocation?.NameFor(Positions.OfItem(table.Id, key)),
             };
             return (Positions.TokenOf(table.Id, index: null, key.Partition), write);
-        });
+        }, isRestore);
         return (reply.Read(ItemWriteResult.Read), used);
     }
 
@@ -162,12 +166,12 @@ internal sealed class TableService(ITableSender sender, bool waitsForIndexes) : 
 
     /// <summary>Runs a call in a token's partition. If necessary, it enrolls the partition or reads a newer definition.</summary>
     private async Task<(TableDefinition Table, CallReply Reply)> Run(
-        string name, Func<TableDefinition, (Token Token, TableCall Call)> plan)
+        string name, Func<TableDefinition, (Token Token, TableCall Call)> plan, bool isRestore = false)
     {
         var deadline = sender.NewDeadline();
         for (var attempts = 1; ; attempts++)
         {
-            var (table, (token, call)) = await _catalogue.Resolve(name, plan, deadline);
+            var (table, (token, call)) = await _catalogue.Resolve(name, plan, deadline, isRestore);
             var partition = token.PartitionOf(sender.PartitionCount);
             var reply = await (MayLag(call)
                 ? sender.SendNearby(partition, call, deadline)

@@ -23,6 +23,10 @@ internal sealed class ReceivedCommand(ParsedCommand command, Invocation invocati
     private static readonly Reply.Error NoMemory = new(
         "BUSY", "the key's leader has no memory for this command; nothing was changed, try again or work on less at a time");
 
+    private static readonly Reply.Error PartlyRestored = new(
+        "TRYAGAIN",
+        "the key is being restored or imported; nothing was changed, try again. After an interruption, finish it or DEL the key");
+
     private static readonly Func<TimeSpan>? ProcessorTime = ThreadClock.IsSupported ? ThreadClock.Read : null;
 
     private LeaderGate? _gate;
@@ -143,6 +147,16 @@ internal sealed class ReceivedCommand(ParsedCommand command, Invocation invocati
         }
     }
 
+    /// <summary>Whether the command would take some members of a collection for all of them.</summary>
+    private bool WouldSeePart(ReadOnlySpan<KeyValue?> values, CommandContext at)
+    {
+        foreach (var value in values)
+        {
+            if (value is { IsPartlyRestored: true } part && !part.IsPast(at.ExpiryTime)) return Name is not ("DEL" or "UNLINK");
+        }
+        return false;
+    }
+
     private CommandResult Evaluate(ReadOnlySpan<BucketKey> names, Span<KeyValue?> values, CommandContext at, int evaluation)
     {
         ReleaseMemory();
@@ -152,6 +166,11 @@ internal sealed class ReceivedCommand(ParsedCommand command, Invocation invocati
         {
             values.Clear();
             return Encoded(ResultOf(TooLate));
+        }
+        if (!at.IsCommitted && WouldSeePart(values, at))
+        {
+            values.Clear();
+            return Encoded(ResultOf(PartlyRestored));
         }
         // A part of a committed transaction must be applied. Its trial run has checked its size.
         var isLimited = _gate is not null && !at.IsCommitted;
