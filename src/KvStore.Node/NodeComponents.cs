@@ -85,10 +85,7 @@ internal sealed class NodeComponents
         Dispatcher.Gossip = StartPart(GossipActor.Props(_node, _ringOwner, Storage), "gossip");
         Dispatcher.Health = StartPart(HealthActor.Props(_node, _node.Admission.OnReplicas), "health");
         Dispatcher.PubSub = StartPart(PubSubActor.Props(_node, _node.PubSub), "pubsub");
-        var antiEntropy = StartPart(
-            AntiEntropyActor.Props(
-                settings, _node.Start, _node.Ring, _node.Reachability, _node.Healing, _node.Peers.Health, replicas, _ringOwner),
-            "anti-entropy");
+        var antiEntropy = StartPart(AntiEntropyActor.Props(_node, _node.Healing, replicas, _ringOwner), "anti-entropy");
         var hints = Dispatcher.Hints = StartHints(replicas, antiEntropy);
         var ballots = new BallotSource(settings.Id, _node.Start.Number);
         var context = new RequestContext(

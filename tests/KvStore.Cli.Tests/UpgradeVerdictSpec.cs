@@ -24,6 +24,8 @@ public sealed class UpgradeVerdictSpec
             ("damage", Well with { IsDamaged = true }),
             ("damage", Well with { Problems = [new("abstaining", "", "has lost its votes", "Run kv repair.")] }),
             ("incomplete", Well with { Problems = [new("incomplete", "", "is catching up", "Wait.")] }),
+            ("incomplete", Well with { ProblemsOfOthers = [new("incomplete", "1", "is catching up", "Wait.")] }),
+            ("damage", Well with { ProblemsOfOthers = [new("damaged", "1", "has damaged data", "Run kv repair.")] }),
         ];
         Assert.All(troubles, trouble =>
         {

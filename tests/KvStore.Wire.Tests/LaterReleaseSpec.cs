@@ -230,6 +230,8 @@ public sealed class LaterReleaseSpec
         writer.Count(0);
         writer.Flag(false);
         writer.Flag(false);
+        writer.Bytes([]);
+        writer.Count(0);
         writer.Text("dynamo:1");
     }
 

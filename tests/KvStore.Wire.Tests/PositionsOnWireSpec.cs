@@ -42,6 +42,20 @@ public sealed class PositionsOnWireSpec
     }
 
     [Fact]
+    public void A_heartbeat_keeps_its_lag()
+    {
+        var beat = new Heartbeat(Node, 6, 1, "a:1", RingEpoch.First, 0, [])
+        {
+            Description = new NodeDescription { Lag = new CopyLag(Uncompared: 0x180, Behind: [Node]) },
+        };
+
+        var decoded = (GossipProtocol.Gossip)RoundTrip(new GossipProtocol.Gossip(Node, new GossipMessage.Rest(Cluster, [beat])));
+
+        var lag = Assert.Single(((GossipMessage.Rest)decoded.Message).Newer).Description.Lag;
+        Assert.Equal((0x180, Node), ((int)lag.Uncompared, Assert.Single(lag.Behind)));
+    }
+
+    [Fact]
     public void An_application_keeps_its_disk()
     {
         var join = new RingChange.Join(RingMember.Of(Node, "a:1") with { Status = RingMemberStatus.Joining }) { Level = 6 };

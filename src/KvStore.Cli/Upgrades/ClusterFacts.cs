@@ -57,4 +57,7 @@ internal sealed record NodeFacts(Version Release, int ReleaseClusterVersion, str
 
     /// <summary>The problems of its own copies.</summary>
     public IReadOnlyList<CopyProblem> Problems { get; init; } = [];
+
+    /// <summary>The rest of its verdict on the data's safety, with the members' display names.</summary>
+    public IReadOnlyList<CopyProblem> ProblemsOfOthers { get; init; } = [];
 }

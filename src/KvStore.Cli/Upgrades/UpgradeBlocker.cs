@@ -11,7 +11,26 @@ internal sealed record UpgradeBlocker(string Kind, string Message)
     public bool IsRisk { get; init; }
 
     public static IEnumerable<UpgradeBlocker> AllOf(ClusterFacts cluster) =>
-        cluster.Members.SelectMany(member => OfMember(member, cluster)).Concat(OfRing(cluster)).Concat(OfBuckets(cluster));
+        cluster.Members.SelectMany(member => OfMember(member, cluster))
+            .Concat(OfVerdicts(cluster)).Concat(OfRing(cluster)).Concat(OfBuckets(cluster));
+
+    /// <summary>
+    /// The check must not pass while any node says that the data is not safe. This adds what the affected member has not
+    /// reported, because it was not asked, or does not know yet that it has missed writes.
+    /// </summary>
+    private static IEnumerable<UpgradeBlocker> OfVerdicts(ClusterFacts cluster)
+    {
+        var verdicts = cluster.Members.Select(member => member.Reported).OfType<NodeFacts>();
+        var problems = verdicts.SelectMany(node => node.ProblemsOfOthers.Where(problem => !node.Misses.Contains(problem.Node)));
+        foreach (var problem in problems.DistinctBy(problem => (problem.Kind, problem.Node)))
+        {
+            var affected = cluster.Members.FirstOrDefault(member => member.Name == problem.Node);
+            var isSelfReported = affected?.Reported?.Problems.Any(own => own.Kind == problem.Kind) == true;
+            if (isSelfReported || affected?.Silence is not null) continue;
+            var kind = problem.IsDamage ? "damage" : problem.Kind;
+            yield return new(kind, problem.Describe(problem.Node)) { IsRisk = problem.IsDamage };
+        }
+    }
 
     private static IEnumerable<UpgradeBlocker> OfMember(MemberFacts member, ClusterFacts cluster)
     {

@@ -78,6 +78,7 @@ internal sealed class UpgradeSurvey(ClusterAccess cluster, bool asksOthers)
         var stats = await endpoint.Get("/v1/stats", cancelled);
         var missed = status.Items("members").Where(other => !other.Is("reachable") || Optional(other, "highest_level") is null);
         var release = Version.TryParse(status.Text("version"), out var version) ? version : new Version();
+        var problems = CopyProblem.In(status).ToLookup(problem => problem.Node == status.Text("node_id"));
         return new NodeFacts(release, Optional(status, "can_do") ?? highest, status.Text("ring_epoch"))
         {
             IsReady = status.Is("ready"),
@@ -88,7 +89,8 @@ internal sealed class UpgradeSurvey(ClusterAccess cluster, bool asksOthers)
             Hints = hints.Number("hints"),
             IsDiskFull = stats.Is("disk_full"),
             IsDamaged = stats.Number("damage") > 0,
-            Problems = [.. CopyProblem.In(status).Where(problem => problem.Node == status.Text("node_id"))],
+            Problems = [.. problems[true]],
+            ProblemsOfOthers = [.. problems[false].Select(problem => problem with { Node = cluster.NameOf(problem.Node) })],
         };
     }
 

@@ -82,7 +82,7 @@ internal static class StatusEndpoints
             wanted = count.Wanted,
             intact = count.Intact,
             degraded_partitions = count.Degraded,
-            partitions_at_risk = count.WithoutMajority,
+            partitions_at_risk = count.AtRisk,
         }),
         problems = safety.Problems.Select(
             problem => new { kind = problem.Kind, node_id = problem.Node.ToString(), what = problem.What, fix = problem.Remedy }),

@@ -1,8 +1,11 @@
+using System.Buffers.Text;
+using System.Net;
 using System.Net.Http.Headers;
 using System.Net.Http.Json;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using System.Text.Json;
+using KvStore.Core.Termination;
 
 namespace KvStore.Server.Kubernetes;
 
@@ -34,13 +37,17 @@ internal sealed class KubernetesConnection(Uri? server, string account)
         try
         {
             path = path.Replace("{namespace}", await Read("namespace"), StringComparison.Ordinal);
-            using var client = await NewClient();
+            // The files are read for each request, because Kubernetes rotates them.
+            var token = await Read("token");
+            using var client = await NewClient(token);
             using var response = await client.GetAsync(new Uri(server, path));
+            var now = response.Headers.Date ?? TimeProvider.System.GetUtcNow();
             if (!response.IsSuccessStatusCode)
                 throw new KubernetesException(
-                    $"GET {path} returned {(int)response.StatusCode} {response.ReasonPhrase}", response.StatusCode);
+                    $"GET {path} returned {(int)response.StatusCode} {response.ReasonPhrase}",
+                    FailureOf(response.StatusCode, token, now));
             var value = await response.Content.ReadFromJsonAsync<T>() ?? throw new JsonException("The response is null.");
-            return (value, response.Headers.Date ?? TimeProvider.System.GetUtcNow());
+            return (value, now);
         }
         catch (Exception failure) when (failure is HttpRequestException or TaskCanceledException or JsonException or IOException
             or UnauthorizedAccessException or CryptographicException)
@@ -49,10 +56,24 @@ internal sealed class KubernetesConnection(Uri? server, string account)
         }
     }
 
-    /// <summary>Reads the files for each request, because Kubernetes rotates them.</summary>
-    private async Task<HttpClient> NewClient()
+    /// <summary>A missing right says nothing, because it may be a mistake in a cluster that goes on running.</summary>
+    private static ApiFailure FailureOf(HttpStatusCode status, string token, DateTimeOffset now) => status switch
     {
-        var token = await Read("token");
+        HttpStatusCode.NotFound => ApiFailure.NotFound,
+        HttpStatusCode.Unauthorized when IsUnexpired(token, now) => ApiFailure.TokenRefused,
+        _ => ApiFailure.Unavailable,
+    };
+
+    /// <summary>Reads the claim <c>exp</c> of a JSON Web Token (RFC 7519). Any other token may have expired.</summary>
+    private static bool IsUnexpired(string token, DateTimeOffset now)
+    {
+        if (token.Split('.') is not [_, var payload, _] || !Base64Url.IsValid(payload)) return false;
+        var claims = JsonSerializer.Deserialize<Claims>(Base64Url.DecodeFromChars(payload), JsonSerializerOptions.Web);
+        return claims is not null && (claims.Exp is null || claims.Exp > now.ToUnixTimeSeconds());
+    }
+
+    private async Task<HttpClient> NewClient(string token)
+    {
         var trust = new X509ChainPolicy
         {
             TrustMode = X509ChainTrustMode.CustomRootTrust,
@@ -69,4 +90,6 @@ internal sealed class KubernetesConnection(Uri? server, string account)
     }
 
     private async Task<string> Read(string file) => (await File.ReadAllTextAsync(Path.Combine(account, file))).Trim();
+
+    private sealed record Claims(double? Exp);
 }

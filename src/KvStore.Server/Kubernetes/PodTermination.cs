@@ -14,10 +14,11 @@ namespace KvStore.Server.Kubernetes;
 internal sealed class PodTermination(KubernetesApi api, KvNode node, StopRequest stop)
 {
     private static readonly TimeSpan Interval = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan AdviceInterval = TimeSpan.FromSeconds(10);
 
     private readonly ILoggingAdapter _log = Logging.GetLogger(node.Disk.ActorSystem, typeof(PodTermination));
+    private readonly TerminationWatch _watch = new();
     private string? _lastMessage;
-    private TimeSpan? _silentSince;
 
     private TimeSpan Now => node.Disk.ActorSystem.Scheduler.MonotonicClock;
 
@@ -25,7 +26,11 @@ internal sealed class PodTermination(KubernetesApi api, KvNode node, StopRequest
     public async Task Run()
     {
         await CheckSetup();
-        await stop.Made;
+        while (!stop.Made.IsCompleted)
+        {
+            await Task.WhenAny(LookForScaledAwayMembers(), stop.Made);
+            await Task.WhenAny(Task.Delay(AdviceInterval), stop.Made);
+        }
         await WaitUntilStop();
     }
 
@@ -51,6 +56,21 @@ internal sealed class PodTermination(KubernetesApi api, KvNode node, StopRequest
         }
     }
 
+    /// <summary>Reads the StatefulSet only while a member is missing, so a healthy cluster makes no requests.</summary>
+    private async Task LookForScaledAwayMembers()
+    {
+        StatefulSetState? set;
+        try
+        {
+            set = node.Termination.MissesMember ? await api.ReadStatefulSet() : null;
+        }
+        catch (KubernetesException)
+        {
+            set = null; // the general advice applies
+        }
+        node.Termination.OnStatefulSet(api.Settings.StatefulSet, set);
+    }
+
     private async Task WaitUntilStop()
     {
         while (!node.Stopped.IsCompleted)
@@ -74,18 +94,13 @@ internal sealed class PodTermination(KubernetesApi api, KvNode node, StopRequest
         try
         {
             var set = await api.ReadStatefulSet();
-            _silentSince = null;
-            return Policy().Decide(set);
-        }
-        catch (KubernetesException failure) when (failure.IsUninstalled)
-        {
-            return new TerminationStep.Stop($"its StatefulSet or its service account has been deleted ({failure.Message})");
+            return _watch.OnRead(Policy(), set, Now);
         }
         catch (KubernetesException failure)
         {
-            if (_silentSince is null) _log.Warning("This node cannot read its StatefulSet: {Cause}", failure.Message);
-            _silentSince ??= Now;
-            return Policy().DecideWithoutApi(Now - _silentSince.Value);
+            var isNews = !_watch.IsFailing && failure.Failure != ApiFailure.NotFound;
+            if (isNews) _log.Warning("This node cannot read its StatefulSet: {Cause}", failure.Message);
+            return _watch.OnFailure(Policy(), failure.Failure, Now);
         }
     }
 

@@ -165,7 +165,9 @@ internal static class GossipFields
         writer.Text(beat.Description.Http);
         writer.Text(beat.Description.RedisCluster);
         var (copies, disk, dataSet) = (beat.Description.Copies, beat.Description.Disk, beat.Description.DataSet);
-        var hasVersion6Fields = !beat.Description.HintsFor.IsEmpty || beat.Description.IsDrained || beat.Position is not null;
+        var lag = beat.Description.Lag;
+        var hasVersion6Fields =
+            !beat.Description.HintsFor.IsEmpty || beat.Description.IsDrained || beat.Position is not null || !lag.IsNone;
         if (copies.Faults == CopyFaults.None && !beat.Description.IsUnready && disk is null && dataSet == 0 && !hasVersion6Fields)
             return;
         writer.Bytes(copies.Keys.ToByteArray(isUnsigned: true));
@@ -181,9 +183,23 @@ internal static class GossipFields
         writer.Flag(beat.Position is not null);
         if (beat.Position is { } position)
             writer.DataPosition(position);
+        if (lag.IsNone)
+            return;
+        writer.Bytes(lag.Uncompared.ToByteArray(isUnsigned: true));
+        writer.List(lag.Behind, static (target, node) => target.Node(node));
     }
 
-    private static Heartbeat Heartbeat(this ref WireReader reader) => new(
+    private static Heartbeat Heartbeat(this ref WireReader reader)
+    {
+        var beat = reader.HeartbeatWithoutLag();
+        if (!reader.HasMore)
+            return beat;
+        var lag = new CopyLag(
+            reader.PartitionBits(), reader.List(Ring.MaxMembers, NodeId.Size, static (ref WireReader source) => source.Node()));
+        return beat with { Description = beat.Description with { Lag = lag } };
+    }
+
+    private static Heartbeat HeartbeatWithoutLag(this ref WireReader reader) => new(
         reader.Node(), (uint)reader.Number(uint.MaxValue), reader.Number(), reader.Text(), reader.Epoch(), reader.Byte(),
         reader.List(Core.Gossip.Heartbeat.MaxSuspects, NodeId.Size, static (ref WireReader source) => source.Node()))
     {

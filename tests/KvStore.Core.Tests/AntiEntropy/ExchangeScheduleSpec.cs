@@ -41,6 +41,24 @@ public sealed class ExchangeScheduleSpec
     }
 
     [Fact]
+    public void A_declined_exchange_is_retried_soon_and_a_failed_one_when_its_peer_has_recovered()
+    {
+        var schedule = Started(limit: 1);
+        var second = TimeSpan.FromSeconds(1);
+        schedule.MarkDirty(WithB, TimeSpan.Zero);
+        Assert.Equal(WithB, schedule.TakeDue(TimeSpan.Zero, AllReachable));
+
+        schedule.OnDeclined(WithB, TimeSpan.Zero);
+        Assert.Null(schedule.TakeDue(TimeSpan.Zero, AllReachable));
+        Assert.Equal(WithB, schedule.TakeDue(second, AllReachable));
+
+        schedule.OnEnded(WithB, complete: false, second, 0.5);
+        Assert.Null(schedule.TakeDue(2 * second, AllReachable));
+        schedule.RetryDirty(pair => pair.Peer == B, 2 * second);
+        Assert.Equal(WithB, schedule.TakeDue(2 * second, AllReachable));
+    }
+
+    [Fact]
     public void The_limit_rises_no_further_than_the_memory_allows()
     {
         var schedule = new ExchangeSchedule(Interval, Interval, Interval, limit: 1) { Affordable = 3 };

@@ -1,5 +1,6 @@
 using KvStore.Core.Buckets;
 using KvStore.Core.Coordination;
+using KvStore.Core.Health;
 using KvStore.Core.Identity;
 using KvStore.Core.Membership;
 using KvStore.Core.Placement;
@@ -86,6 +87,18 @@ public sealed class MembershipGuardsSpec
 
         Assert.NotNull(MembershipGuards.AwaitsHints(facts, lost: [Rings.Node(1)]));
         Assert.Null(MembershipGuards.AwaitsHints(facts with { Ring = Leave().Next }, lost: [Rings.Node(1)]));
+    }
+
+    [Fact]
+    public void A_removal_waits_for_a_node_that_has_missed_writes_without_hints()
+    {
+        var behind = Four.Members[1].Id;
+        var holder = new NodeDescription { Lag = new CopyLag(0, [behind]) };
+
+        var objection = MembershipGuards.AwaitsHints(FactsOf(Four, _ => holder), lost: [Four.Members[0].Id]);
+
+        Assert.StartsWith($"node {behind.Short()} is receiving the writes", objection, StringComparison.Ordinal);
+        Assert.Null(MembershipGuards.AwaitsHints(FactsOf(Four, _ => holder), lost: [behind]));
     }
 
     [Fact]

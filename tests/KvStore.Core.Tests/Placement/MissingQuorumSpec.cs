@@ -27,7 +27,7 @@ public sealed class MissingQuorumSpec
         var ring = Racks.Next(buckets: BucketCatalogue.New(Quorum.Create(3, 2, w, pw: pw, sloppy: sloppy)));
         var down = new[] { One, Six }[..missing];
 
-        var safety = DataSafety.Of(ring, node => down.Contains(node) ? null : default(CopyReport));
+        var safety = DataSafety.Of(ring, node => down.Contains(node) ? null : NodeDescription.None);
         var removal = Plan(ring, [.. down.Select(node => new RingChange.Remove(node))]);
 
         Assert.Equal(isAtRisk ? SafetyLevel.AtRisk : SafetyLevel.Degraded, safety.Level);

@@ -48,6 +48,11 @@ public sealed class TerminationPolicySpec
         _descriptions.Clear();
         _descriptions[Id(1)] = new NodeDescription { HintsFor = [Id(0)] };
         Waits(1, "kv-0 is receiving the writes");
+        _descriptions[Id(1)] = new NodeDescription { Lag = new CopyLag(0, [Id(0)]) };
+        Waits(1, "kv-0 is receiving the writes");
+        _descriptions.Clear();
+        _descriptions[Id(0)] = new NodeDescription { Lag = new CopyLag(1, []) };
+        Waits(1, "kv-0 is comparing its copies");
     }
 
     [Fact]
@@ -177,11 +182,75 @@ public sealed class TerminationPolicySpec
     {
         Start(5);
         var silence = TimeSpan.FromSeconds(390);
-        Assert.IsType<TerminationStep.Wait>(PolicyOf(3).DecideWithoutApi(silence - TimeSpan.FromSeconds(1)));
-        Assert.IsType<TerminationStep.Stop>(PolicyOf(3).DecideWithoutApi(silence));
-        Assert.IsType<TerminationStep.Wait>(PolicyOf(4).DecideWithoutApi(silence + TimeSpan.FromSeconds(29)));
+        Assert.IsType<TerminationStep.Wait>(PolicyOf(3).DecideWithoutApi(silence - TimeSpan.FromSeconds(1), Day));
+        Assert.IsType<TerminationStep.Stop>(PolicyOf(3).DecideWithoutApi(silence, Day));
+        Assert.IsType<TerminationStep.Wait>(PolicyOf(4).DecideWithoutApi(silence + TimeSpan.FromSeconds(29), Day));
         _descriptions[Id(3)] = null;
-        Assert.IsType<TerminationStep.Wait>(PolicyOf(4).DecideWithoutApi(Day));
+        Assert.IsType<TerminationStep.Wait>(PolicyOf(4).DecideWithoutApi(Day, Day));
+    }
+
+    [Fact]
+    public void Nodes_whose_tokens_have_expired_keep_waiting_and_then_stop_one_after_the_other()
+    {
+        _descriptions[Id(0)] = null;
+        Delete(1);
+        Delete(2);
+        var watches = Enumerable.Range(0, 3).Select(WatchAfterRead).ToList();
+        int[] pods = [1, 2];
+
+        Assert.Empty(StoppingAt(seconds: 1000));
+        Assert.Empty(StoppingAt(seconds: 3000));
+        _descriptions.Clear();
+        Assert.Empty(StoppingAt(seconds: 3001));
+        Assert.Equal(1, Assert.Single(StoppingAt(seconds: 3031)));
+
+        List<int> StoppingAt(int seconds) =>
+            [.. pods.Where(pod => Fail(watches[pod], pod, ApiFailure.Unavailable, seconds) is TerminationStep.Stop)];
+    }
+
+    [Fact]
+    public void A_scaled_away_node_whose_token_has_expired_still_leaves_within_its_grace_period()
+    {
+        Start(5);
+        _replicas = 3;
+        Delete(3);
+        Delete(4);
+        var watch = WatchAfterRead(3);
+
+        Assert.IsType<TerminationStep.Wait>(Fail(watch, 3, ApiFailure.Unavailable, seconds: 1000));
+        Assert.IsType<TerminationStep.Wait>(Fail(watch, 3, ApiFailure.Unavailable, seconds: 3000));
+        _ring = RingOf(4);
+        Assert.IsType<TerminationStep.Leave>(Fail(watch, 3, ApiFailure.Unavailable, seconds: 3001));
+        Assert.IsType<TerminationStep.Stop>(Fail(watch, 3, ApiFailure.Unavailable, (int)Day.TotalSeconds - 30));
+    }
+
+    [Fact]
+    public void An_uninstallation_stops_a_waiting_node_but_a_briefly_refused_token_does_not()
+    {
+        _descriptions[Id(0)] = null;
+        Delete(1);
+        var watch = WatchAfterRead(1);
+
+        Assert.IsType<TerminationStep.Wait>(Fail(watch, 1, ApiFailure.TokenRefused, seconds: 1));
+        watch.OnRead(PolicyOf(1), State(), TimeSpan.FromSeconds(2));
+        Assert.IsType<TerminationStep.Wait>(Fail(watch, 1, ApiFailure.TokenRefused, seconds: 20));
+        Assert.IsType<TerminationStep.Stop>(Fail(watch, 1, ApiFailure.TokenRefused, seconds: 30));
+        Assert.IsType<TerminationStep.Stop>(Fail(WatchAfterRead(1), 1, ApiFailure.NotFound, seconds: 1));
+    }
+
+    [Fact]
+    public void The_advice_for_members_without_a_pod_is_to_scale_back()
+    {
+        Start(5);
+        Assert.Null(ScaledAwayMembers.Find(_ring, "kv", State()));
+        _replicas = 3;
+        NodeId[] down = [Id(0), Id(3), Id(4)];
+        var safety = DataSafety.Of(_ring, node => down.Contains(node) ? null : NodeDescription.None);
+
+        var problems = ScaledAwayMembers.Find(_ring, "kv", State())!.Advise(safety).Problems;
+
+        Assert.Equal(safety.Problems[0], problems[0]);
+        Assert.All(problems.Skip(1), problem => Assert.Contains("kv --replicas 5", problem.Remedy, StringComparison.Ordinal));
     }
 
     [Theory]
@@ -216,6 +285,16 @@ public sealed class TerminationPolicySpec
 
     private TerminationPolicy PolicyOf(int pod) =>
         new(_ring, Id(pod), "kv", pod, node => _descriptions.GetValueOrDefault(node, NodeDescription.None));
+
+    private TerminationWatch WatchAfterRead(int pod)
+    {
+        var watch = new TerminationWatch();
+        watch.OnRead(PolicyOf(pod), State(), TimeSpan.Zero);
+        return watch;
+    }
+
+    private TerminationStep Fail(TerminationWatch watch, int pod, ApiFailure failure, int seconds) =>
+        watch.OnFailure(PolicyOf(pod), failure, TimeSpan.FromSeconds(seconds));
 
     private TerminationStep Decide(int pod) => PolicyOf(pod).Decide(State());
 

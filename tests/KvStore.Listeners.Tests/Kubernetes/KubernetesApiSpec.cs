@@ -1,3 +1,5 @@
+using System.Buffers.Text;
+using System.Text;
 using Akka.Configuration;
 using KvStore.Core.Termination;
 using KvStore.Node.Settings;
@@ -59,29 +61,39 @@ public sealed class KubernetesApiSpec
     }
 
     [Fact]
-    public async Task Only_a_missing_object_or_a_refused_token_counts_as_an_uninstallation()
+    public async Task Only_a_missing_object_or_a_refused_unexpired_token_suggests_an_uninstallation()
     {
         await using var server = new FakeApiServer();
         var api = await server.Start();
-        Assert.True((await Failure()).IsUninstalled);
+        Assert.Equal(ApiFailure.NotFound, (await Failure()).Failure);
 
         server.Objects[StatefulSet] = "<html>";
-        Assert.False((await Failure()).IsUninstalled);
+        Assert.Equal(ApiFailure.Unavailable, (await Failure()).Failure);
 
-        await File.WriteAllTextAsync(Path.Combine(server.Folder, "token"), "powerless");
-        Assert.False((await Failure()).IsUninstalled);
-
-        await File.WriteAllTextAsync(Path.Combine(server.Folder, "token"), "expired");
-        Assert.True((await Failure()).IsUninstalled);
+        var now = FakeApiServer.Now.ToUnixTimeSeconds();
+        Assert.Equal(ApiFailure.Unavailable, await FailureWith("powerless"));
+        Assert.Equal(ApiFailure.Unavailable, await FailureWith("opaque"));
+        Assert.Equal(ApiFailure.Unavailable, await FailureWith(TokenWith("no JSON")));
+        Assert.Equal(ApiFailure.Unavailable, await FailureWith(TokenWith($$"""{ "exp": {{now - 1}} }""")));
+        Assert.Equal(ApiFailure.TokenRefused, await FailureWith(TokenWith($$"""{ "exp": {{now + 600}} }""")));
+        Assert.Equal(ApiFailure.TokenRefused, await FailureWith(TokenWith("{}")));
 
         using var other = FakeApiServer.NewCertificate();
         await File.WriteAllTextAsync(Path.Combine(server.Folder, "ca.crt"), other.ExportCertificatePem());
         Assert.Contains("certificate", (await Failure()).Message, StringComparison.Ordinal);
 
         await server.Stop();
-        Assert.False((await Failure()).IsUninstalled);
+        Assert.Equal(ApiFailure.Unavailable, (await Failure()).Failure);
 
         Task<KubernetesException> Failure() => Assert.ThrowsAsync<KubernetesException>(api.ReadStatefulSet);
+
+        async Task<ApiFailure> FailureWith(string token)
+        {
+            await File.WriteAllTextAsync(Path.Combine(server.Folder, "token"), token);
+            return (await Failure()).Failure;
+        }
+
+        static string TokenWith(string claims) => $"header.{Base64Url.EncodeToString(Encoding.UTF8.GetBytes(claims))}.signature";
     }
 
     [Fact]

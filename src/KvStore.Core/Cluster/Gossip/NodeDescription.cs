@@ -43,6 +43,9 @@ public sealed record NodeDescription
     /// <summary>The nodes for which it has a backlog of hints; at most <see cref="Ring.MaxMembers"/>.</summary>
     internal ImmutableArray<NodeId> HintsFor { get; init; } = [];
 
+    /// <summary>The copies that may lack writes until it has finished its exchanges. Release 0.5.0 reports none.</summary>
+    internal CopyLag Lag { get; init; } = CopyLag.None;
+
     /// <summary>Whether it is leaving, has delivered its hints, and accepts no further copy as a fallback.</summary>
     internal bool IsDrained { get; init; }
 }

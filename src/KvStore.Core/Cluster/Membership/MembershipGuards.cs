@@ -135,7 +135,11 @@ internal static class MembershipGuards
             if (description.HintsFor.FirstOrDefault(node => !lost.Contains(node)) is { IsNone: false } target)
                 return $"node {holder.Short()} has hints to deliver to node {target.Short()}. See kv hints.";
         }
-        return null;
+
+        // A primary has missed writes whose hints were dropped. The lost member's copy may be one of only two.
+        var lag = DataSafety.OfSources(facts.Ring, facts.DescriptionOf).Problems
+            .FirstOrDefault(problem => problem.IsLag && !lost.Contains(problem.Node));
+        return lag is null ? null : $"node {lag.Node.Short()} {lag.What}. {lag.Remedy}";
     }
 
     /// <summary>A plan knows only the declared losses. A copy that is down, incomplete or abstaining is as bad.</summary>

@@ -37,6 +37,8 @@ internal sealed record TerminationPolicy(
     /// <summary>Whether this node is cut off, or cannot serve for another reason, so that no client would miss it.</summary>
     public bool IsOutOfService { get; init; }
 
+    public bool CanBeSpared => StopIfSpared() is Stop;
+
     private IEnumerable<RingMember> Others => Ring.Members.Where(member => member.Id != Self);
 
     public TerminationStep Decide(StatefulSetState set)
@@ -59,12 +61,15 @@ internal sealed record TerminationPolicy(
 
     /// <summary>Decides while the StatefulSet cannot be read. The signal then counts as a restart.</summary>
     /// <param name="silence">How long that has lasted.</param>
-    public TerminationStep DecideWithoutApi(TimeSpan silence)
+    /// <param name="sparedFor">How long <see cref="CanBeSpared"/> has held during that time.</param>
+    public TerminationStep DecideWithoutApi(TimeSpan silence, TimeSpan sparedFor)
     {
         // Two pods are deleted together, and neither can see that of the other. With equal waits, both would find the cluster
-        // healthy at the same moment, and stop.
-        var wait = WaitForApi + (Ordinal * WaitForApiPerOrdinal);
-        return silence < wait ? new Wait("it cannot tell a restart from scaling down") : StopIfSpared();
+        // healthy at the same moment, and stop. That moment may also be the return of a node for which both have waited.
+        var turn = Ordinal * WaitForApiPerOrdinal;
+        if (silence < WaitForApi + turn) return new Wait("it cannot tell a restart from scaling down");
+        var step = StopIfSpared();
+        return step is Stop && sparedFor < turn ? new Wait("another pod may stop first") : step;
     }
 
     private TerminationStep DecideToLeave(StatefulSetState set)
@@ -106,7 +111,7 @@ internal sealed record TerminationPolicy(
 
         // A rolling update ignores the pods with lower ordinals, so it deletes pod 2 while pod 0 is down. The data of a cluster
         // of one or two nodes is at risk in every restart, so only another node's problem is a reason to wait.
-        var withoutSelf = DataSafety.Of(Ring, node => node == Self ? null : CopiesIfReady(node));
+        var withoutSelf = DataSafety.Of(Ring, node => node == Self ? null : DescriptionIfReady(node));
         var problem = withoutSelf.Problems.FirstOrDefault(one => one.Node != Self);
         if (problem is not null && withoutSelf.Level == SafetyLevel.AtRisk)
         {
@@ -114,15 +119,13 @@ internal sealed record TerminationPolicy(
             return new Wait($"{NameOf(Ring.Member(problem.Node)!)} {what}");
         }
 
-        // A node has just returned, and its missed writes are still hints. If this node stopped, some would have one live copy.
-        var awaitingHints = Ring.Members.SelectMany(holder => DescriptionOf(holder.Id)?.HintsFor ?? []).ToHashSet();
-        var behind = Others.FirstOrDefault(member => awaitingHints.Contains(member.Id) && DescriptionOf(member.Id) is not null);
-        return behind is null
-            ? new Stop("the cluster can spare it")
-            : new Wait($"{NameOf(behind)} is receiving the writes that it has missed");
+        // A node has just returned, and this one has writes that it has missed. If this node stopped, some would have one live
+        // copy. Only the verdict that includes this node knows of them.
+        var lag = DataSafety.Of(Ring, DescriptionOf).Problems.FirstOrDefault(one => one.IsLag && one.Node != Self);
+        return lag is null ? new Stop("the cluster can spare it") : new Wait($"{NameOf(Ring.Member(lag.Node)!)} {lag.What}");
     }
 
-    private CopyReport? CopiesIfReady(NodeId node) => DescriptionOf(node) is { IsUnready: false } ready ? ready.Copies : null;
+    private NodeDescription? DescriptionIfReady(NodeId node) => DescriptionOf(node) is { IsUnready: false } ready ? ready : null;
 
     private int? OrdinalOf(RingMember member) => PodNames.OrdinalOf(StatefulSet, member.Address);
 

@@ -20,6 +20,9 @@ internal sealed class ExchangeSchedule
     /// <summary>A repair within this many round trips has had only a few messages, and has mostly waited.</summary>
     private const int ShortRepairRoundTrips = 10;
 
+    /// <summary>The delay after a declined exchange doubles this many times, until it equals that after a failure.</summary>
+    private const int QuickRetries = 5;
+
     private readonly TimeSpan _interval;
     private readonly TimeSpan _retryAfter;
     private readonly TimeSpan _timeout;
@@ -135,6 +138,7 @@ internal sealed class ExchangeSchedule
             return;
         _inFlight--;
         entry.IsInFlight = false;
+        entry.Declines = 0;
         if (differed)
             _wasRepairShort = complete && now - entry.BeganAt < ShortRepairRoundTrips * _refillRoundTrip;
         entry.IsDirty &= !complete || entry.IsMarkedAgain;
@@ -143,6 +147,30 @@ internal sealed class ExchangeSchedule
         if (wait > _interval)
             wait = _interval;
         entry.Due = entry.IsMarkedAgain ? now : now + wait * (0.75 + random / 2);
+    }
+
+    /// <summary>
+    /// Records that an exchange was declined before it compared anything. That costs two messages, so the retry comes sooner than
+    /// after a failure, and at most after the first delay of one.
+    /// </summary>
+    public void OnDeclined(ExchangePair pair, TimeSpan now)
+    {
+        if (!_entries.TryGetValue(pair, out var entry) || !entry.IsInFlight)
+            return;
+        _inFlight--;
+        entry.IsInFlight = false;
+        entry.Due = now + (_retryAfter / (1 << (QuickRetries - entry.Declines)));
+        entry.Declines = Math.Min(entry.Declines + 1, QuickRetries);
+    }
+
+    /// <summary>Ends the backoff of some dirty pairs, because the cause of their failures is gone.</summary>
+    public void RetryDirty(Func<ExchangePair, bool> which, TimeSpan now)
+    {
+        foreach (var (pair, entry) in _entries)
+        {
+            if (entry.IsDirty && entry.Due > now && which(pair))
+                entry.Due = now;
+        }
     }
 
     private void ExpireInFlight(TimeSpan now)
@@ -172,5 +200,7 @@ internal sealed class ExchangeSchedule
         public bool IsMarkedAgain { get; set; }
 
         public int Repeats { get; set; }
+
+        public int Declines { get; set; }
     }
 }

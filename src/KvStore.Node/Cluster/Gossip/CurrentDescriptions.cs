@@ -16,6 +16,7 @@ internal sealed class CurrentDescriptions
     private volatile DiskUse? _ownDisk;
     private volatile IReadOnlyList<NodeId> _ownHintsFor = [];
     private volatile bool _isDrained;
+    private volatile CopyLag? _ownLag;
 
     /// <summary>This node's description, which is sent with its next heartbeat.</summary>
     public NodeDescription Own
@@ -43,6 +44,13 @@ internal sealed class CurrentDescriptions
     {
         get => _isDrained;
         set => _isDrained = value;
+    }
+
+    /// <summary>The part of this node's description that the anti-entropy actor writes; null until it has started.</summary>
+    public CopyLag? OwnLag
+    {
+        get => _ownLag;
+        set => _ownLag = value;
     }
 
     /// <summary>Returns a node's description, or null if none has been received.</summary>

@@ -49,20 +49,14 @@ internal sealed class GossipActor : ReceiveActor, IWithTimers
         var heartbeat = new Heartbeat(
             node.Self.Id, node.Start.Number, beats.Last, node.Self.Address, ring.Epoch, Load: 0, Suspects: [])
         {
-            Description = _descriptions.Own,
+            Description = NodeSafety.OwnDescription(node),
         };
         _table = new GossipTable(heartbeat, new GossipOptions { Interval = _interval });
         _table.OnRing(ring, Now);
         Receive<CurrentRing.RingChanged>(changed => _table.OnRing(changed.Ring, Now));
         Receive<Beat>(_ => Do(() =>
         {
-            var own = _descriptions.Own with
-            {
-                Disk = _descriptions.OwnDisk, HintsFor = [.. _descriptions.OwnHintsFor], IsDrained = _descriptions.IsDrained,
-            };
-            if (node.Ring.Value!.Level >= ClusterVersion.V5)
-                own = own with { Copies = NodeSafety.OwnCopies(node), DataSet = node.DataSetId };
-            _table.OnDescribed(own, _effects);
+            _table.OnDescribed(NodeSafety.OwnDescription(node), _effects);
             _table.OnSynced(node.Disk.Position);
             foreach (var beat in _table.Heartbeats) ReportDataSet(beat.Node);
             _table.OnTick(Now, NextRandom(), _effects);
@@ -111,7 +105,15 @@ internal sealed class GossipActor : ReceiveActor, IWithTimers
         Do(() => _table.OnMessage(gossip.From, gossip.Message, Now, _effects), answered: gossip.Clock);
         _clocks.OnMessage(gossip.From, gossip.Clock, _table.Reachability);
         _positions.OnHeartbeats(_table.Heartbeats, Now);
+        foreach (var beat in HeartbeatsIn(gossip.Message)) _peers.Find(beat.Node)?.OnHeartbeat();
     }
+
+    private static ImmutableArray<Heartbeat> HeartbeatsIn(GossipMessage message) => message switch
+    {
+        GossipMessage.Exchange exchange => exchange.Newer,
+        GossipMessage.Rest rest => rest.Newer,
+        _ => [],
+    };
 
     /// <summary>A link that has never met its peer would admit it even after the loss of its data.</summary>
     private void ReportDataSet(NodeId peer)

@@ -12,6 +12,7 @@ internal sealed class PeerAddress(NodeId node, Address address, CurrentHealth? h
 {
     private int _restarts = -1;
     private int _changes;
+    private int _changesAtHeartbeat = -1;
     private long _oldestRequestTicks = -1;
     private bool _hasRefused;
     private volatile bool _isOpen;
@@ -83,6 +84,12 @@ internal sealed class PeerAddress(NodeId node, Address address, CurrentHealth? h
 
     /// <summary>The number of times that the connection has opened or closed.</summary>
     public int Changes => Volatile.Read(ref _changes);
+
+    /// <summary>Whether a heartbeat of the peer has arrived since the connection last opened or closed.</summary>
+    internal bool HasNewHeartbeat => Volatile.Read(ref _changesAtHeartbeat) == Changes;
+
+    /// <summary>Called only by the gossip actor, after it has published the heartbeat's description.</summary>
+    internal void OnHeartbeat() => Volatile.Write(ref _changesAtHeartbeat, Changes);
 
     /// <summary>
     /// Whether the first connection is still being established. The peer is not yet considered unreachable, and messages are

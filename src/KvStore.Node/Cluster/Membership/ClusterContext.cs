@@ -3,6 +3,7 @@ using KvStore.Core.Health;
 using KvStore.Core.Identity;
 using KvStore.Core.Membership;
 using KvStore.Core.Placement;
+using KvStore.Core.Termination;
 using KvStore.Node.Accounts;
 using KvStore.Node.Actors;
 using KvStore.Node.Clocks;
@@ -57,6 +58,9 @@ internal record ClusterContext(
 
     /// <summary>Whether the node leaves because its pod was scaled away. Only scaling up would start it again.</summary>
     public bool IsScaledAway { get; set; }
+
+    /// <summary>Set while this node runs in a StatefulSet that has too few pods for the members.</summary>
+    public ScaledAwayMembers? ScaledAwayMembers { get; set; }
 
     public SplitWatch Split { get; } = new();
 

@@ -1,6 +1,4 @@
 using Akka.Actor;
-using KvStore.Core.Identity;
-using KvStore.Core.Membership;
 using KvStore.Core.Termination;
 using KvStore.Node.Health;
 using KvStore.Node.RingOwner;
@@ -13,10 +11,18 @@ internal sealed class NodeTermination(ClusterContext node, NodeReadiness readine
     private static readonly TimeSpan ReplyTimeout = TimeSpan.FromSeconds(30);
 
     public TerminationPolicy PolicyFor(string statefulSet, int ordinal) =>
-        new(node.Ring.Value!, node.Self.Id, statefulSet, ordinal, DescriptionOf)
+        new(node.Ring.Value!, node.Self.Id, statefulSet, ordinal, member => NodeSafety.DescriptionOf(node, member))
         {
             IsOutOfService = readiness.IsIsolated || (readiness.WhyUnavailable() ?? readiness.DescribeFault()) is not null,
         };
+
+    public bool MissesMember => node.Ring.Value!.Members.Any(member => !node.IsReachable(member.Id));
+
+    /// <summary>Updates the advice for unreachable members.</summary>
+    /// <param name="statefulSet">The name of the StatefulSet.</param>
+    /// <param name="set">Its state, or null if that is not known.</param>
+    public void OnStatefulSet(string statefulSet, StatefulSetState? set) =>
+        node.ScaledAwayMembers = set is null ? null : ScaledAwayMembers.Find(node.Ring.Value!, statefulSet, set);
 
     /// <summary>Starts handing over the data. Returns null on success, or why the node does not leave now.</summary>
     public async Task<string?> Leave()
@@ -32,10 +38,4 @@ internal sealed class NodeTermination(ClusterContext node, NodeReadiness readine
             return "The ring owner has not answered, so the departure may or may not have begun.";
         }
     }
-
-    /// <summary>A member counts as unreachable until its first heartbeat, because nothing is known about its copies.</summary>
-    private NodeDescription? DescriptionOf(NodeId member) =>
-        member == node.Self.Id ? node.Descriptions.Own with { HintsFor = [.. node.Descriptions.OwnHintsFor] }
-        : node.IsReachable(member) ? node.Descriptions.Of(member)
-        : null;
 }

@@ -4,10 +4,10 @@ using Akka.Event;
 using KvStore.Core.AntiEntropy;
 using KvStore.Core.Binary;
 using KvStore.Core.Deletes;
+using KvStore.Core.Health;
 using KvStore.Core.Identity;
 using KvStore.Core.Placement;
 using KvStore.Node.Actors;
-using KvStore.Node.Disk;
 using KvStore.Node.Health;
 using KvStore.Node.Membership;
 using KvStore.Node.RingOwner;
@@ -18,8 +18,8 @@ namespace KvStore.Node.AntiEntropy;
 
 /// <summary>
 /// /user/kv/anti-entropy: schedules this node's exchanges with other primaries, and the reaping of deleted keys. The exchanges
-/// run in the replicas, which own the hash trees. A child of the node supervisor. It keeps no state across restarts, so a pair
-/// that was marked dirty then waits for its periodic exchange.
+/// run in the replicas, which own the hash trees. A child of the node supervisor. It keeps no state across restarts, so it then
+/// compares all pairs. It reports the copies that may lack writes meanwhile, for this node's heartbeats.
 /// </summary>
 internal sealed class AntiEntropyActor : ReceiveActor, IWithTimers
 {
@@ -28,45 +28,52 @@ internal sealed class AntiEntropyActor : ReceiveActor, IWithTimers
     /// </summary>
     private const int WaitInTimeouts = 20;
 
+    /// <summary>A peer with one of these faults cannot store or list all keys.</summary>
+    private const CopyFaults BlockingFaults = CopyFaults.DiskFull | CopyFaults.Damaged | CopyFaults.Unrepairable;
+
     private static readonly TimeSpan TickEvery = TimeSpan.FromMilliseconds(200);
 
     private readonly ILoggingAdapter _log = Context.GetLogger();
+    private readonly ClusterContext _node;
     private readonly NodeId _self;
     private readonly AntiEntropySettings _settings;
-    private readonly CurrentReachability _reachability;
-    private readonly CurrentHealth _health;
     private readonly IActorRef _replicas;
     private readonly IActorRef _ringOwner;
     private readonly ExchangeSchedule _schedule;
     private readonly ExchangeJournal _journal = new();
+    private readonly LagTracker _lag = new();
+    private readonly HashSet<NodeId> _available = [];
     private readonly ReapSchedule _reaps;
     private readonly Dictionary<PartitionId, int> _tombstones = [];
     private readonly ulong _firstSession;
     private readonly HealingCounters _counters;
+    private Ring _ring;
     private ulong _sessions;
     private ulong _randomCounter;
     private long _reaped;
     private int _lostMembers;
     private TimeSpan _ringChangedAt;
 
-    public AntiEntropyActor(
-        NodeSettings settings, NodeStart start, CurrentRing ring, CurrentReachability reachability, HealingCounters counters,
-        CurrentHealth health, IActorRef replicas, IActorRef ringOwner)
+    public AntiEntropyActor(ClusterContext node, HealingCounters counters, IActorRef replicas, IActorRef ringOwner)
     {
-        _health = health;
+        _node = node;
+        _self = node.Settings.Id;
+        _settings = node.Settings.AntiEntropy;
+        _counters = counters;
+        _replicas = replicas;
         _ringOwner = ringOwner;
-        (_self, _settings, _reachability, _replicas) = (settings.Id, settings.AntiEntropy, reachability, replicas);
-        (_firstSession, _counters) = ((ulong)start.Number << 32, counters);
+        _firstSession = (ulong)node.Start.Number << 32;
         var timeout = _settings.Timeout * WaitInTimeouts;
         _schedule = new ExchangeSchedule(_settings.Interval, _settings.RetryAfter, timeout, _settings.Limit)
         {
-            Affordable = settings.Memory.MaxExchanges,
+            Affordable = node.Settings.Memory.MaxExchanges,
         };
         _reaps = new ReapSchedule(_settings.ReapInterval, timeout, _settings.Limit);
-        OnRing(ring.Value!);
+        _ring = node.Ring.Value!;
+        OnRing(_ring);
         Receive<CurrentRing.RingChanged>(changed => OnRing(changed.Ring));
         Receive<Tick>(_ => OnTick());
-        Receive<MarkDirty>(m => _schedule.MarkDirty(new ExchangePair(m.Partition, m.Primary), Now));
+        Receive<MarkDirty>(OnDirty);
         Receive<ReplicaExchanges.Ended>(OnEnded);
         Receive<ReplicaExchanges.Progressed>(m => _schedule.OnProgress(m.Pair, Now));
         Receive<ReplicaExchanges.ReplicaIncomplete>(m => MarkAll(pair => pair.Partition == m.Partition));
@@ -86,10 +93,8 @@ internal sealed class AntiEntropyActor : ReceiveActor, IWithTimers
 
     private static TimeSpan Now => Context.System.Scheduler.MonotonicClock;
 
-    public static Props Props(
-        NodeSettings settings, NodeStart start, CurrentRing ring, CurrentReachability reachability, HealingCounters counters,
-        CurrentHealth health, IActorRef replicas, IActorRef ringOwner) =>
-        LocalProps.Of(() => new AntiEntropyActor(settings, start, ring, reachability, counters, health, replicas, ringOwner));
+    public static Props Props(ClusterContext node, HealingCounters counters, IActorRef replicas, IActorRef ringOwner) =>
+        LocalProps.Of(() => new AntiEntropyActor(node, counters, replicas, ringOwner));
 
     protected override void PreStart()
     {
@@ -100,9 +105,17 @@ internal sealed class AntiEntropyActor : ReceiveActor, IWithTimers
         Context.System.EventStream.Subscribe(Self, typeof(MarkDirty));
         Context.System.EventStream.Subscribe(Self, typeof(CurrentRing.RingChanged));
         _replicas.Tell(ReportIfIncomplete.Instance);
-        // The writes that were discarded, or made after a restored copy, may have belonged to any partition.
-        if (NodeDisk.Get(Context.System) is { HasDiscardedTail: true } or { IsReadmitted: true }) MarkAll(_ => true);
+        // An earlier process has taken its marks with it, and may have missed or discarded writes of any partition.
+        if (_node.Start.Number > 1) MarkUncompared(_ => true);
+        ScheduleLagging();
+        PublishLag();
         Timers.StartPeriodicTimer(Tick.Instance, Tick.Instance, TickEvery);
+    }
+
+    protected override void PostRestart(Exception reason)
+    {
+        MarkUncompared(_ => true);
+        base.PostRestart(reason);
     }
 
     protected override void PostStop() => Context.System.EventStream.Unsubscribe(Self);
@@ -113,10 +126,18 @@ internal sealed class AntiEntropyActor : ReceiveActor, IWithTimers
         _ringChangedAt = Now;
         var pairs = PairsOf(ring, _self).ToList();
         var changed = pairs.Except(_journal.Pairs).Concat(_journal.Pairs.Except(pairs)).Select(one => one.Partition).ToHashSet();
+        var before = _ring;
+        _ring = ring;
         _schedule.OnPairs(pairs, Now, NextRandom);
         _journal.OnPairs(pairs);
+        _lag.OnPairs(pairs);
+        // The quorum of an earlier write may be in one site.
+        if (ring.HasSites && !before.HasSites) MarkUncompared(_ => true);
+        TakeOverMarks(before);
+        ScheduleLagging();
+        PublishLag();
         // An incomplete primary must compare with its new peers too, and a move from it waits for that.
-        var incomplete = NodeDisk.Get(Context.System).Incomplete;
+        var incomplete = _node.Disk.Incomplete;
         MarkAll(pair => incomplete[pair.Partition.Value] && changed.Contains(pair.Partition)
             && ring.PreferenceList(pair.Partition, ring.Replicas).OldPrimaries.Contains(_self));
         // A partition with a single primary has no pairs, but its deleted keys must still be reaped.
@@ -127,17 +148,69 @@ internal sealed class AntiEntropyActor : ReceiveActor, IWithTimers
         _lostMembers = lost;
     }
 
+    /// <summary>A primary that leaves a partition takes its marks with it, so the remaining ones compare their copies.</summary>
+    private void TakeOverMarks(Ring before)
+    {
+        foreach (var pair in _journal.Pairs)
+        {
+            var departed = OldPrimariesIn(before, pair).Except(OldPrimariesIn(_ring, pair)).ToList();
+            if (departed.Count == 0) continue;
+            var hadMarks = departed.Exists(node => _node.Descriptions.Of(node) is { Lag.IsNone: false });
+            if (hadMarks) _lag.MarkUncompared(pair);
+            else _lag.MarkMoved(pair);
+        }
+
+        static IEnumerable<NodeId> OldPrimariesIn(Ring ring, ExchangePair pair) =>
+            ring.PreferenceList(pair.Partition, ring.Replicas).OldPrimaries;
+    }
+
+    private void OnDirty(MarkDirty dirty)
+    {
+        var pair = new ExchangePair(dirty.Partition, dirty.Primary);
+        _schedule.MarkDirty(pair, Now);
+        if (dirty.LacksWrites && _lag.MarkBehind(pair)) PublishLag();
+    }
+
     private void OnTick()
     {
-        _schedule.Observe(NodeDisk.Get(Context.System).Incomplete.Contains(true), _health.Distances.LongestRoundTrip);
+        _schedule.Observe(_node.Disk.Incomplete.Contains(true), _node.Peers.Health.Distances.LongestRoundTrip);
+        ObserveMembers();
+        PublishLag();
         Begin();
         while (_reaps.TakeDue(Now) is { } partition) _replicas.Tell(new ReplicaReaping.Start(partition, Self));
     }
 
+    /// <summary>Retries the dirty pairs of a member that has recovered, whose backoff may have grown to minutes.</summary>
+    private void ObserveMembers()
+    {
+        _available.RemoveWhere(member => !_ring.Contains(member) || !IsAvailable(member));
+        foreach (var member in _ring.Members)
+        {
+            if (IsAvailable(member.Id) && _available.Add(member.Id))
+                _schedule.RetryDirty(pair => member.Id == _self || member.Id == pair.Peer, Now);
+        }
+        _lag.OnAvailability(_available.Contains);
+    }
+
+    /// <summary>Whether a member can complete exchanges.</summary>
+    private bool IsAvailable(NodeId member) => member == _self
+        ? !_node.Disk.IsFull
+        : NodeSafety.PeerDescription(_node, member) is { } peer && (peer.Copies.Faults & BlockingFaults) == CopyFaults.None;
+
+    private void PublishLag() => _node.Descriptions.OwnLag = _lag.Describe(_ring, _self);
+
     private void Begin()
     {
-        while (_schedule.TakeDue(Now, _reachability.IsUnsuspected) is { } pair)
-            _replicas.Tell(new ReplicaExchanges.Start(pair.Partition, pair.Peer, _firstSession + ++_sessions));
+        // A peer without a heartbeat may have no replicas yet. The exchange would hold its place until the timeout.
+        while (_schedule.TakeDue(Now, peer => NodeSafety.PeerDescription(_node, peer) is not null) is { } pair)
+        {
+            _lag.OnBegun(pair);
+            _replicas.Tell(
+                new ReplicaExchanges.Start(pair.Partition, pair.Peer, _firstSession + ++_sessions)
+                {
+                    SkipsRecheck = _lag.IsLagging(pair),
+                });
+        }
     }
 
     private void OnEnded(ReplicaExchanges.Ended ended)
@@ -146,7 +219,11 @@ internal sealed class AntiEntropyActor : ReceiveActor, IWithTimers
         HealingCounters.OnExchange(ended.Outcome, ended.Sent, ended.Received);
         if (!ended.WasInitiator) return;
         var differed = ended.Sent + ended.Received > 0;
-        _schedule.OnEnded(ended.Pair, ended.Outcome == ExchangeEnd.Complete, Now, NextRandom(), differed);
+        var isComplete = ended.Outcome == ExchangeEnd.Complete;
+        var wasDeclined = !differed && ended.Outcome is ExchangeEnd.Busy or ExchangeEnd.TreeIncomplete or ExchangeEnd.StaleEpoch;
+        if (wasDeclined && _lag.IsLagging(ended.Pair)) _schedule.OnDeclined(ended.Pair, Now);
+        else _schedule.OnEnded(ended.Pair, isComplete, Now, NextRandom(), differed);
+        _lag.OnEnded(ended.Pair, isComplete);
         if (differed)
             _log.Info(
                 "Exchange of {Pair}: {Outcome}, {Sent} keys sent, {Received} received", ended.Pair, ended.Outcome, ended.Sent,
@@ -179,6 +256,14 @@ internal sealed class AntiEntropyActor : ReceiveActor, IWithTimers
         return marked.Count;
     }
 
+    private void MarkUncompared(Func<ExchangePair, bool> which)
+    {
+        foreach (var pair in _journal.Pairs.Where(which)) _lag.MarkUncompared(pair);
+    }
+
+    /// <summary>A pair with a new primary waits until that is filled. An exchange would copy its partition key by key.</summary>
+    private void ScheduleLagging() => MarkAll(pair => _lag.IsLagging(pair) && pair.IsServing(_ring, _self));
+
     private static IEnumerable<ExchangePair> PairsOf(Ring ring, NodeId self) =>
         from partition in ring.PartitionsOf(self, ring.Replicas)
         from primary in ring.SurvivingPrimaries(partition)
@@ -196,8 +281,11 @@ internal sealed class AntiEntropyActor : ReceiveActor, IWithTimers
         return (StableHash.Of(bytes) >> 11) / (double)(1L << 53);
     }
 
-    /// <summary>Reports that a primary may lack writes in this partition, so that the exchange with it gets priority.</summary>
-    public sealed record MarkDirty(PartitionId Partition, NodeId Primary) : ILocalMessage;
+    /// <summary>Gives priority to the exchange with a primary of this partition.</summary>
+    /// <param name="Partition">The partition.</param>
+    /// <param name="Primary">The other primary.</param>
+    /// <param name="LacksWrites">Whether it may lack acknowledged writes, and so counts as catching up until then.</param>
+    public sealed record MarkDirty(PartitionId Partition, NodeId Primary, bool LacksWrites = false) : ILocalMessage;
 
     /// <summary>Compares a local partition with each of its other primaries soon.</summary>
     public sealed record CompareNow(PartitionId Partition) : ILocalMessage;

@@ -41,7 +41,7 @@ internal sealed class ReplicaExchanges(IUpkeepRequests host, AntiEntropySettings
         var pair = new ExchangePair(host.Partition, start.Peer);
         if (Fill?.DefersExchanges() == true) host.Publish(new Ended(pair, true, ExchangeEnd.Busy, 0, 0));
         else if (!host.IsLinkUsable(start.Peer)) host.Publish(new Ended(pair, true, ExchangeEnd.Failed, 0, 0));
-        else Initiate(start.Peer, start.Session, onFillEnded: null);
+        else Initiate(start.Peer, start.Session, onFillEnded: null, start.SkipsRecheck);
     }
 
     /// <summary>Begins an exchange with the source of a fill. Only the callback learns of its end.</summary>
@@ -110,7 +110,7 @@ internal sealed class ReplicaExchanges(IUpkeepRequests host, AntiEntropySettings
         step is ExchangeMessage.Opened or ExchangeMessage.Declined or ExchangeMessage.Sums or ExchangeMessage.Listed
             or ExchangeMessage.Pushed or ExchangeMessage.Pulled or ExchangeMessage.Failed;
 
-    private void Initiate(NodeId peer, ulong number, Action<ExchangeEnd>? onFillEnded)
+    private void Initiate(NodeId peer, ulong number, Action<ExchangeEnd>? onFillEnded, bool skipsRecheck = false)
     {
         var replica = host.Replica;
         var session = new ExchangeSession(host.ExchangeEpoch, replica.Tree, replica.SeenClaim, settings.Exchange)
@@ -119,6 +119,7 @@ internal sealed class ReplicaExchanges(IUpkeepRequests host, AntiEntropySettings
             IsIdle = host.LastStoredAt is not { } stored || host.Now.Now - stored >= settings.Exchange.SecondLookAfter,
             IsFill = onFillEnded is not null,
             IsUnfilled = host.IsUnfilled,
+            SkipsRecheck = skipsRecheck,
         };
         var side = new ExchangeSide(peer, number)
         {
@@ -405,7 +406,11 @@ internal sealed class ReplicaExchanges(IUpkeepRequests host, AntiEntropySettings
     }
 
     /// <summary>Compares this partition with another primary. <see cref="Ended"/> follows.</summary>
-    public sealed record Start(PartitionId Partition, NodeId Peer, ulong Session) : ILocalMessage;
+    public sealed record Start(PartitionId Partition, NodeId Peer, ulong Session) : ILocalMessage
+    {
+        /// <inheritdoc cref="ExchangeSession.SkipsRecheck"/>
+        public bool SkipsRecheck { get; init; }
+    }
 
     /// <summary>Published on the event stream when an exchange that this node began compares its next range of keys.</summary>
     public sealed record Progressed(ExchangePair Pair) : ILocalMessage;

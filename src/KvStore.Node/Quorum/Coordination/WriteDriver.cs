@@ -303,7 +303,7 @@ internal abstract class WriteDriver(PreferenceList preferenceList, Quorum quorum
                 KeepHint(hint.Primary, hint.Set);
                 break;
             case PutEffect.MarkDirty dirty:
-                Node.AntiEntropy.Tell(new AntiEntropyActor.MarkDirty(PreferenceList.Partition, dirty.Primary));
+                Node.AntiEntropy.Tell(new AntiEntropyActor.MarkDirty(PreferenceList.Partition, dirty.Primary, LacksWrites: true));
                 break;
             case PutEffect.Finish:
                 OnWriteEnded();

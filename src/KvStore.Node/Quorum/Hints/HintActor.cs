@@ -155,7 +155,7 @@ internal sealed class HintActor : ReceiveActor, IWithTimers
 
     private void OnRangeDirty(NodeProtocol.RangeDirty dirty)
     {
-        _context.Dirty.Tell(new AntiEntropyActor.MarkDirty(dirty.Partition, dirty.Primary));
+        _context.Dirty.Tell(new AntiEntropyActor.MarkDirty(dirty.Partition, dirty.Primary, LacksWrites: true));
         Sender.Tell(new NodeProtocol.RangeMarked(_context.Self));
     }
 
@@ -225,6 +225,7 @@ internal sealed class HintActor : ReceiveActor, IWithTimers
         foreach (var (id, record) in loaded.Hints)
             _table.Recover(id, record.Bytes, record.Counts, now - TimeSpan.FromMilliseconds(Math.Max(0, wall - record.Since)));
         _isLoaded = true;
+        DescribeBacklog();
         if (loaded.Hints.Count > 0) _log.Info("{Count} hints for other nodes are on disk", loaded.Hints.Count);
     }
 
@@ -255,7 +256,7 @@ internal sealed class HintActor : ReceiveActor, IWithTimers
             case HintEffect.MarkDirty dirty:
                 _dirtied++;
                 HealingCounters.OnGivenUp();
-                _context.Dirty.Tell(new AntiEntropyActor.MarkDirty(dirty.Partition, dirty.Primary));
+                _context.Dirty.Tell(new AntiEntropyActor.MarkDirty(dirty.Partition, dirty.Primary, LacksWrites: true));
                 break;
             default:
                 throw new UnreachableException();

@@ -25,7 +25,7 @@ internal sealed class ReplicaReporter(PartitionId partition, NodeDisk disk, IAct
         _wasComplete = isComplete;
         // Neighboring entries belong to other shards, so needless writes would contend for their cache lines.
         if (disk.Incomplete[partition.Value] == isComplete) disk.Incomplete[partition.Value] = !isComplete;
-        if (disk.Keys[partition.Value] != replica.Tree.Keys) disk.Keys[partition.Value] = replica.Tree.Keys;
+        if (KeysOf(replica) is { } keys && disk.Keys[partition.Value] != keys) disk.Keys[partition.Value] = keys;
         if (isReady) ReportReady();
     }
 
@@ -39,4 +39,12 @@ internal sealed class ReplicaReporter(PartitionId partition, NodeDisk disk, IAct
 
     /// <summary>Makes the next report publish the event again if the replica is still incomplete.</summary>
     public void RepeatIncomplete() => _wasComplete = true;
+
+    /// <summary>Returns null while a scan builds the tree, whose count may then be too low or even negative.</summary>
+    private static long? KeysOf(Replica replica)
+    {
+        // A fallback's tree is never scanned, so it would subtract delivered copies that it has not counted.
+        if (replica.Role == ReplicaRole.Fallback) return 0;
+        return replica.Tree.IsComplete ? replica.Tree.Keys : null;
+    }
 }

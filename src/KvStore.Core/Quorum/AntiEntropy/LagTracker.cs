@@ -1,0 +1,105 @@
+using KvStore.Core.Health;
+using KvStore.Core.Identity;
+using KvStore.Core.Placement;
+
+namespace KvStore.Core.AntiEntropy;
+
+/// <summary>
+/// Tracks the pairs in which a copy may lack acknowledged writes that no hint covers. Owned by one driver; not thread-safe.
+/// <para>Invariants: (1) a pair lags until an exchange that began after its last mark has completed; (2) a peer that cannot take
+/// part in exchanges does not keep this node's copy uncompared, once that has been compared with another primary.</para>
+/// </summary>
+internal sealed class LagTracker
+{
+    private readonly HashSet<ExchangePair> _uncompared = [];
+    private readonly HashSet<ExchangePair> _behind = [];
+
+    /// <summary>The uncompared pairs that only <see cref="MarkMoved"/> has marked.</summary>
+    private readonly HashSet<ExchangePair> _moved = [];
+
+    /// <summary>The pairs whose running exchange began after their last mark.</summary>
+    private readonly HashSet<ExchangePair> _covered = [];
+
+    private ILookup<PartitionId, ExchangePair> _byPartition = Array.Empty<ExchangePair>().ToLookup(pair => pair.Partition);
+
+    public bool IsLagging(ExchangePair pair) => _uncompared.Contains(pair) || _behind.Contains(pair);
+
+    /// <summary>Replaces the set of pairs after a ring change.</summary>
+    public void OnPairs(IReadOnlyCollection<ExchangePair> pairs)
+    {
+        _uncompared.IntersectWith(pairs);
+        _behind.IntersectWith(pairs);
+        _moved.IntersectWith(pairs);
+        _covered.IntersectWith(pairs);
+        _byPartition = pairs.ToLookup(pair => pair.Partition);
+    }
+
+    /// <summary>Records that either copy may lack writes.</summary>
+    public void MarkUncompared(ExchangePair pair)
+    {
+        _uncompared.Add(pair);
+        _moved.Remove(pair);
+        _covered.Remove(pair);
+    }
+
+    /// <summary>
+    /// Like <see cref="MarkUncompared"/>, after a move without a sign of missed writes. It is reported only when the ring change
+    /// has ended, or every change would show as a series of brief faults.
+    /// </summary>
+    public void MarkMoved(ExchangePair pair)
+    {
+        if (_uncompared.Add(pair)) _moved.Add(pair);
+        _covered.Remove(pair);
+    }
+
+    /// <summary>
+    /// Records that the peer lacks writes. If it is no longer a primary, its successor may lack them, so all pairs of the
+    /// partition are marked. Returns whether a pair is newly marked.
+    /// </summary>
+    public bool MarkBehind(ExchangePair pair)
+    {
+        var pairs = _byPartition[pair.Partition];
+        var before = _behind.Count;
+        foreach (var marked in pairs.Contains(pair) ? [pair] : pairs)
+        {
+            _behind.Add(marked);
+            _covered.Remove(marked);
+        }
+        return _behind.Count > before;
+    }
+
+    public void OnBegun(ExchangePair pair) => _covered.Add(pair);
+
+    public void OnEnded(ExchangePair pair, bool complete)
+    {
+        var coversMarks = _covered.Remove(pair);
+        if (!complete || !coversMarks) return;
+        _uncompared.Remove(pair);
+        _moved.Remove(pair);
+        _behind.Remove(pair);
+    }
+
+    /// <summary>
+    /// Attributes a pending comparison to a peer that cannot take part in it. This copy and one other have every write of a
+    /// majority, so only that peer can lack one. It remains marked after its return.
+    /// </summary>
+    public void OnAvailability(Func<NodeId, bool> isAvailable)
+    {
+        if (_uncompared.Count == 0) return;
+        var waiting = _uncompared.Where(pair => !isAvailable(pair.Peer) && HasComparedPair(pair.Partition)).ToList();
+        _uncompared.ExceptWith(waiting);
+        _moved.ExceptWith(waiting);
+        _behind.UnionWith(waiting);
+    }
+
+    /// <summary>A new primary that is still being filled is not a copy yet, so its pairs are left out.</summary>
+    public CopyLag Describe(Ring ring, NodeId self)
+    {
+        if (_uncompared.Count == 0 && _behind.Count == 0) return CopyLag.None;
+        var uncompared = (ring.IsChanging ? _uncompared.Except(_moved) : _uncompared).Where(pair => pair.IsServing(ring, self));
+        var behind = _behind.Where(pair => pair.IsServing(ring, self)).Select(pair => pair.Peer);
+        return new CopyLag(CopyReport.SetOf(uncompared.Select(pair => pair.Partition)), [.. behind.Distinct().Order()]);
+    }
+
+    private bool HasComparedPair(PartitionId partition) => _byPartition[partition].Any(pair => !_uncompared.Contains(pair));
+}
