@@ -99,6 +99,8 @@ internal sealed class CombinedSimulation
 
         Enter("the faults");
         _testbed.IsDisturbed = true;
+        var verdicts = new VerdictWatch(_testbed);
+        var watching = verdicts.Run();
         var faults = new FaultSchedule(_testbed, _supervisor, _periods).Run();
         var loadEnd = Task.WhenAny(faults, _world.Delay(MaxLoad));
         var load = ForEachFeature(workload => workload.Run(loadEnd));
@@ -107,6 +109,9 @@ internal sealed class CombinedSimulation
         Enter("the recovery");
         await _supervisor.UntilRecovered();
         await Task.WhenAll(load, _world.Delay(Settle));
+        verdicts.Stop();
+        await watching;
+        Report("verdict", verdicts.Violations);
         _testbed.IsDisturbed = false;
         _testbed.Redis.HealthySince = _world.Now;
 

@@ -63,6 +63,9 @@ internal sealed class Testbed
     /// <summary>The most that a clock has been ahead. What its node has dated then becomes obsolete that much later.</summary>
     public TimeSpan ClockLead { get; set; }
 
+    /// <summary>The nodes in whose tables a fault has flipped a bit.</summary>
+    public HashSet<NodeId> DamagedNodes { get; } = [];
+
     /// <summary>The worlds of the clusters that were started from this one's backup.</summary>
     public List<World> Restored { get; } = [];
 

@@ -48,6 +48,8 @@ internal sealed class Audit(Testbed testbed)
             .. new LiveKeys(Nodes).ChangesSince(before, testbed.Now.ToUnixTimeMilliseconds()),
             .. await LogCheck.Check(testbed.World, Nodes),
             .. DerivedRecordsCheck.Check(Nodes),
+            .. await ReportedCounts.Check(Nodes),
+            .. ReportedCounts.FalseAlarms(Nodes),
         ];
     }
 

@@ -36,6 +36,7 @@ internal sealed class DiskTrouble(Testbed testbed, Supervisor supervisor, FaultP
         if (supervisor.IsRetired(node)) return;
         Nodes.Node(node)!.Disk.Store.Compact();
         if (FlipBit(node) is not { } place) return;
+        testbed.DamagedNodes.Add(Nodes.Node(node)!.Settings.Id);
         using var period = periods.BeginFault(FaultKind.Damage, $"n{node + 1} {place}");
         var incomplete = supervisor.Recorder.Incomplete(node);
         KvNode? scrubbed = null;
