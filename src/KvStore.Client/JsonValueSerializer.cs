@@ -1,13 +1,19 @@
 using System.Text.Json;
+using KvStore.Client.Values;
 
 namespace KvStore.Client;
 
-/// <summary>Stores values as JSON, with System.Text.Json.</summary>
+/// <summary>
+/// Stores values as JSON, with System.Text.Json. It also stores public fields, and restores properties that have no public
+/// setter. It refuses to write a value that a read would not return. Thread-safe.
+/// </summary>
 /// <typeparam name="T">The type of the values.</typeparam>
 /// <param name="options">The options; null for <see cref="JsonSerializerOptions.Web"/>. A trimmed program passes the
 /// options of its <c>JsonSerializerContext</c>.</param>
 public sealed class JsonValueSerializer<T>(JsonSerializerOptions? options = null) : IValueSerializer<T>
 {
+    private JsonContracts Contracts => field ??= JsonContracts.Of(Options);
+
     private JsonSerializerOptions Options => options ?? (JsonSerializer.IsReflectionEnabledByDefault
         ? JsonSerializerOptions.Web
         : throw new InvalidOperationException(
@@ -16,8 +22,22 @@ public sealed class JsonValueSerializer<T>(JsonSerializerOptions? options = null
             + "properties to false."));
 
     /// <inheritdoc/>
-    public ReadOnlyMemory<byte> Serialize(T value) => JsonSerializer.SerializeToUtf8Bytes(value, Options);
+    /// <exception cref="NotSupportedException">A read would not return this value. The message names the member.</exception>
+    public ReadOnlyMemory<byte> Serialize(T value)
+    {
+        Contracts.LossOf(typeof(T))?.Throw(typeof(T));
+        var bytes = JsonSerializer.SerializeToUtf8Bytes(value, Contracts.Options);
+
+        // Serializing comes first, because it refuses cycles, and may consume a sequence that can be enumerated only once.
+        new ValueCheck(Contracts).Find(value, typeof(T), TypeNames.Of(typeof(T)))?.Throw(typeof(T));
+        return bytes;
+    }
 
     /// <inheritdoc/>
-    public T Deserialize(ReadOnlyMemory<byte> bytes) => JsonSerializer.Deserialize<T>(bytes.Span, Options)!;
+    public T Deserialize(ReadOnlyMemory<byte> bytes)
+    {
+        // Stored values of a type that cannot be written must stay readable. The given options skip what they cannot set.
+        var isWritable = Contracts.LossOf(typeof(T)) is null;
+        return JsonSerializer.Deserialize<T>(bytes.Span, isWritable ? Contracts.Options : Options)!;
+    }
 }

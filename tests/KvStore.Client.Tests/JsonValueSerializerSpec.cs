@@ -1,0 +1,175 @@
+using System.Collections.Concurrent;
+using System.Collections.Immutable;
+using System.Collections.ObjectModel;
+using System.Drawing;
+using System.Numerics;
+using System.Text;
+using System.Text.Json;
+using System.Text.Json.Serialization;
+using static KvStore.Client.Tests.StoredTypes;
+
+namespace KvStore.Client.Tests;
+
+/// <summary>The default serializer returns what was stored, or refuses it and names the member.</summary>
+public sealed class JsonValueSerializerSpec
+{
+    [Fact]
+    public void Public_fields_come_back()
+    {
+        Assert.Equal(("tea", 3), Copy(("tea", 3)));
+        Assert.Equal((1, 2, 3, 4, 5, 6, 7, 8), Copy((1, 2, 3, 4, 5, 6, 7, 8)));
+        Assert.Equal(new Vector3(1, 2, 3), Copy(new Box<Vector3?>(new Vector3(1, 2, 3))).Content);
+    }
+
+    [Fact]
+    public void Properties_without_a_public_setter_come_back()
+    {
+        var account = Account.Open("anna");
+        for (var i = 0; i < 3; i++) account = Copy(account.Deposit(10));
+
+        Assert.Equal(("anna", 30, 3), (account.Owner, account.Balance, account.Deposits));
+        Assert.Equal(new Amount(5), Copy(new Amount(5)));
+        Assert.Equal(new Complex(1, 2), Copy(new Complex(1, 2)));
+    }
+
+    [Fact]
+    public void Collections_without_a_setter_come_back_with_their_comparers_and_without_their_initial_items()
+    {
+        var cart = new Cart { Items = { "tea" }, Prices = { ["Tea"] = 3 } };
+        cart.Note("gift");
+
+        var copy = Copy(cart);
+
+        Assert.Equal(["bag", "tea"], copy.Items);
+        Assert.Equal(3, copy.Prices["TEA"]);
+        Assert.Equal(["gift"], copy.Notes);
+        Assert.Equal(["gift"], copy.Tags);
+    }
+
+    [Fact]
+    public void A_big_integer_comes_back()
+    {
+        var large = BigInteger.Pow(-7, 99);
+        Assert.Equal(large, Copy(large));
+        Assert.Equal(large, Copy(new Dictionary<BigInteger, BigInteger> { [large] = large })[large]);
+    }
+
+    [Fact]
+    public void Stacks_keep_their_order()
+    {
+        Assert.Equal([3, 2, 1], Copy(new Stack<int>([1, 2, 3])));
+        Assert.Equal([3, 2, 1], Copy(new Box<ConcurrentStack<int>>(new([1, 2, 3]))).Content);
+        Assert.Empty(Copy(new ConcurrentStack<int>()));
+    }
+
+    [Fact]
+    public void A_listed_derived_type_comes_back() => Assert.Equal([new Circle(2)], Copy<Shape[]>([new Circle(2)]));
+
+    [Fact]
+    public void A_derived_type_that_is_not_listed_is_refused_wherever_it_is()
+    {
+        Animal dog = new Dog("Rex", "pug");
+        AssertRefused(dog, "Animal holds a Dog");
+        AssertRefused(new Box<Animal>(dog), "Box<Animal>.Content holds a Dog");
+        AssertRefused(new Box<List<Animal>>([dog]), "Box<List<Animal>>.Content holds a Dog");
+        AssertRefused(new Dictionary<int, Animal> { [1] = dog }, "holds a Dog");
+        AssertRefused<Shape>(new Square(1), "Shape holds a Square");
+        Assert.Equal(new Animal("Tom"), Copy(new Animal("Tom")));
+    }
+
+    [Fact]
+    public void An_object_member_takes_only_what_a_read_returns()
+    {
+        AssertRefused(new Box<object>(1), "Box<Object>.Content holds a Int32");
+        AssertRefused(new Dictionary<string, object> { ["a"] = "b" }, "holds a String");
+        Assert.Equal("1", $"{Copy(Read<Box<object>>("""{"content":1}""")).Content}");
+    }
+
+    [Fact]
+    public void A_type_that_can_never_be_read_is_refused_even_while_its_member_is_empty()
+    {
+        AssertRefused(new Box<IComparable?>(null), "Box<IComparable>.Content has the abstract type");
+        AssertRefused(new Box<ImmutableStack<int>>([]), ".Content has the type ImmutableStack<Int32>");
+        AssertRefused(new Box<ConcurrentBag<int>>([]), ".Content has the type ConcurrentBag<Int32>");
+        AssertRefused(new Box<Dictionary<Animal, int>>([]), ".Content has keys of the type Animal");
+        AssertRefused(new Box<Dictionary<object, int>>([]), ".Content has keys of the type Object");
+        AssertRefused(new Box<Rune>(default), ".Content keeps its data in Rune.");
+        AssertRefused(new Box<Renamed?>(null), "parameter 'given' matches no property");
+        AssertRefused(new Page(), "Page.Total belongs to a collection");
+    }
+
+    [Fact]
+    public void State_that_no_member_exposes_is_refused()
+    {
+        var counter = new Tally();
+        counter.Add();
+        AssertRefused(counter, "Tally._count is not stored");
+        AssertRefused(new Box<StringBuilder>(new("text")), "StringBuilder.");
+        AssertRefused<List<int>>(new Page(), "Page.Total");
+    }
+
+    [Fact]
+    public void Types_that_System_Text_Json_restores_by_itself_are_stored_as_it_stores_them()
+    {
+        AssertUnchanged(new Temperature { Celsius = 20, Readings = [-1, 2], Scratch = 5 });
+        AssertUnchanged(new { Name = "tea", Sizes = Enumerable.Range(1, 2) });
+        AssertUnchanged(Tuple.Create(1, KeyValuePair.Create("a", new Uri("http://example.org/"))));
+        AssertUnchanged(new Box<Rectangle>(new(1, 2, 3, 4)));
+        AssertUnchanged(new Box<ImmutableDictionary<Guid, DayOfWeek[]>>(
+            ImmutableDictionary<Guid, DayOfWeek[]>.Empty.Add(Guid.Empty, [DayOfWeek.Friday])));
+        AssertUnchanged(new Box<Memory<int>>(new([1])));
+        AssertUnchanged(new Box<Queue<DateOnly?>>(new([DateOnly.MinValue, null])));
+        AssertUnchanged(new Link { Next = new Link() });
+    }
+
+    [Fact]
+    public void Values_of_release_0_5_0_stay_readable()
+    {
+        Assert.Equal((null, 0), Read<(string?, int)>("{}"));
+        Assert.Equal(5, Read<Account>("""{"owner":"anna","balance":5}""").Balance);
+        Assert.Equal([3, 2, 1], Read<Stack<int>>("[3,2,1]"));
+        Assert.Equal(0, Read<Box<BigInteger>>("""{"content":{"isZero":false,"sign":1}}""").Content);
+        Assert.Equal("anna", Read<Unwritable>("""{"name":"anna","items":[1]}""").Name);
+        AssertRefused(new Unwritable(), "Unwritable.Items");
+    }
+
+    [Fact]
+    public void The_options_of_an_application_get_the_same_treatment()
+    {
+        var reflected = new JsonValueSerializer<(int, int)>(new JsonSerializerOptions());
+        Assert.Equal((1, 2), reflected.Deserialize(reflected.Serialize((1, 2))));
+
+        var generated = new JsonValueSerializer<Box<Cart>>(GeneratedContracts.Default.Options);
+        var copy = generated.Deserialize(generated.Serialize(new Box<Cart>(new Cart { Items = { "tea" } })));
+        Assert.Equal(["bag", "tea"], copy.Content.Items);
+
+        var preserving = new JsonValueSerializer<Link>(new() { ReferenceHandler = ReferenceHandler.Preserve });
+        var cycle = new Link();
+        cycle.Next = cycle;
+        cycle = preserving.Deserialize(preserving.Serialize(cycle));
+        Assert.Same(cycle, cycle.Next);
+    }
+
+    private static T Copy<T>(T value) => Read<T>(Write(value));
+
+    private static string Write<T>(T value) => Encoding.UTF8.GetString(new JsonValueSerializer<T>().Serialize(value).Span);
+
+    private static T Read<T>(string json) => new JsonValueSerializer<T>().Deserialize(Encoding.UTF8.GetBytes(json));
+
+    private static void AssertRefused<T>(T value, string expected) =>
+        Assert.Contains(expected, Assert.Throws<NotSupportedException>(() => Write(value)).Message, StringComparison.Ordinal);
+
+    private static void AssertUnchanged<T>(T value)
+    {
+        var plain = JsonSerializer.Serialize(value, JsonSerializerOptions.Web);
+        Assert.Equal(plain, Write(value));
+        Assert.Equal(plain, Write(Read<T>(plain)));
+    }
+
+    private sealed class Unwritable
+    {
+        public string Name { get; set; } = "";
+
+        public ReadOnlyCollection<int> Items { get; } = new([]);
+    }
+}

@@ -1,0 +1,137 @@
+using System.Text.Json.Serialization;
+
+namespace KvStore.Client.Tests;
+
+/// <summary>The application types of <see cref="JsonValueSerializerSpec"/>.</summary>
+internal static partial class StoredTypes
+{
+    internal sealed record Box<T>(T Content);
+
+    internal record Animal(string Name);
+
+    internal sealed record Dog(string Name, string Breed) : Animal(Name);
+
+    [JsonDerivedType(typeof(Circle), "circle")]
+    [JsonDerivedType(typeof(Square))]
+    internal abstract record Shape;
+
+    internal sealed record Circle(int Radius) : Shape;
+
+    internal sealed record Square(int Side) : Shape;
+
+    internal readonly record struct Amount
+    {
+        public Amount(int cents) => Cents = cents;
+
+        public int Cents { get; }
+    }
+
+    internal sealed class Account
+    {
+        private int _deposits;
+
+        private Account() => Owner = "";
+
+        private Account(string owner) => Owner = owner;
+
+        public string Owner { get; }
+
+        public decimal Balance { get; private set; }
+
+        public int Deposits => _deposits;
+
+        public static Account Open(string owner) => new(owner);
+
+        public Account Deposit(decimal amount)
+        {
+            Balance += amount;
+            _deposits++;
+            return this;
+        }
+    }
+
+    internal sealed class Cart
+    {
+        private readonly List<string> _notes = [];
+        private readonly HashSet<string> _tags = [];
+
+        public List<string> Items { get; } = ["bag"];
+
+        public Dictionary<string, int> Prices { get; } = new(StringComparer.OrdinalIgnoreCase);
+
+        public IReadOnlyList<string> Notes => _notes.AsReadOnly();
+
+        public IReadOnlyCollection<string> Tags => _tags;
+
+        public void Note(string text)
+        {
+            _notes.Add(text);
+            _tags.Add(text);
+        }
+    }
+
+    /// <summary>Has computed properties, a cache, a lock, an event and an ignored member, none of which is lost data.</summary>
+    internal sealed class Temperature
+    {
+        private readonly object _gate = new();
+        private List<int> _readings = [];
+        private int _kelvin;
+        private string? _text;
+
+        public Temperature() => Changed += () => { };
+
+        public event Action Changed;
+
+        public int Celsius
+        {
+            get => _kelvin - 273;
+            set
+            {
+                lock (_gate) _kelvin = value + 273;
+                Changed();
+            }
+        }
+
+        public List<int> Readings
+        {
+            get => _readings;
+            set => _readings = [.. value];
+        }
+
+        public IEnumerable<int> Thaws => _readings.Where(reading => reading > 0);
+
+        public string Text => _text ??= $"{Celsius} C";
+
+        public object Key => Celsius;
+
+        [JsonIgnore]
+        public int Scratch { get; set; }
+    }
+
+    internal sealed class Tally
+    {
+        private int _count;
+
+        public bool IsUsed => _count > 0;
+
+        public void Add() => _count++;
+    }
+
+    internal sealed class Renamed(int given)
+    {
+        public int Kept { get; } = given;
+    }
+
+    internal sealed class Page : List<int>
+    {
+        public int Total { get; set; }
+    }
+
+    internal sealed class Link
+    {
+        public Link? Next { get; set; }
+    }
+
+    [JsonSerializable(typeof(Box<Cart>))]
+    internal sealed partial class GeneratedContracts : JsonSerializerContext;
+}
