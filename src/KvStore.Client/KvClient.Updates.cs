@@ -147,7 +147,7 @@ public sealed partial class KvClient
                 if (found.Status == ReadStatus.WrongType) return Ended(WriteStatus.WrongType, found.Problem);
                 if (found.State is null)
                     return Ended(WriteStatus.NotDone, $"The key could not be read, so it was not changed. {found.Problem}");
-                write.OnRead(found.Context.Bytes, found.State);
+                write.OnRead(found.Context.Bytes, found.State, found.IsFound, _ring.Value!.Level);
                 continue;
             }
             var written = await Run(key, write.Command.On(key.Key), deadline, cancelled);
@@ -163,7 +163,8 @@ public sealed partial class KvClient
                 Ended(WriteStatus.Mismatch, "The key has a value. Nothing was changed; read it and decide again."),
             ConditionalWrite.Result.Changed => Ended(
                 WriteStatus.Mismatch,
-                "The key has been written or deleted since it was read. Nothing was changed; read it and decide again."),
+                "The key has been written or deleted since it was read, or has expired. "
+                + "Nothing was changed; read it and decide again."),
             _ => Ended(WriteStatus.NotDone, "The copies of the key did not agree in time. Nothing was changed. Try again."),
         };
 
@@ -176,7 +177,8 @@ public sealed partial class KvClient
         try
         {
             return write.Value is not null
-                && await ReadState(key, repairs: false, deadline, cancelled) is { State: { } state } found && write.IsAllOf(state)
+                && await ReadState(key, repairs: false, deadline, cancelled) is { State: { } state } found
+                && write.IsAllOf(state, WallMilliseconds)
                 ? found.Context
                 : CausalToken.None;
         }

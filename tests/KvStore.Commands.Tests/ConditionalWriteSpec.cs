@@ -1,6 +1,7 @@
 using KvStore.Commands.Strings;
 using KvStore.Core.Causality;
 using KvStore.Core.Objects;
+using KvStore.Core.Placement;
 
 namespace KvStore.Commands.Tests;
 
@@ -26,8 +27,23 @@ public sealed class ConditionalWriteSpec
     public void A_different_context_ends_the_write()
     {
         var write = new ConditionalWrite(Write, Seen);
-        write.OnRead("other"u8.ToArray(), SiblingSet.Empty);
+        write.OnRead("other"u8.ToArray(), SiblingSet.Empty, hasValue: false, ClusterVersion.V7);
         Assert.Equal(ConditionalWrite.Result.Changed, write.Outcome);
+    }
+
+    [Fact]
+    public void A_value_that_was_read_must_still_exist_at_the_leader_once_every_leader_can_check_that()
+    {
+        Assert.True(RequiresValue(hasValue: true, ClusterVersion.V7));
+        Assert.False(RequiresValue(hasValue: false, ClusterVersion.V7));
+        Assert.False(RequiresValue(hasValue: true, ClusterVersion.V6));
+
+        static bool RequiresValue(bool hasValue, int level)
+        {
+            var write = new ConditionalWrite(Write, Seen);
+            write.OnRead(Seen, SiblingSet.Empty, hasValue, level);
+            return write.Command.RequiresValue;
+        }
     }
 
     [Fact]
@@ -38,7 +54,7 @@ public sealed class ConditionalWriteSpec
         {
             Assert.Null(write.Outcome);
             Assert.Equal((true, tries > 0), (write.NeedsRead, write.NeedsRepair));
-            write.OnRead(Seen, SiblingSet.Empty);
+            write.OnRead(Seen, SiblingSet.Empty, hasValue: false, ClusterVersion.V7);
             Assert.False(write.NeedsRead);
             Assert.Equal(ObjectView.StampOf(SiblingSet.Empty), write.Command.Stamp);
             write.OnReply(0);

@@ -1,5 +1,6 @@
 using KvStore.Core.Causality;
 using KvStore.Core.Objects;
+using KvStore.Core.Placement;
 
 namespace KvStore.Commands.Strings;
 
@@ -21,7 +22,7 @@ internal sealed class ConditionalWrite(WriteIf write, ReadOnlyMemory<byte>? expe
         /// <summary>The key has a value, but must have none.</summary>
         Present,
 
-        /// <summary>The key has been written or deleted since the expected context was read.</summary>
+        /// <summary>The key has been written or deleted, or has expired, since the expected context was read.</summary>
         Changed,
 
         /// <summary>The primaries still differed after <see cref="WriteIf.MaxTries"/> attempts.</summary>
@@ -39,11 +40,15 @@ internal sealed class ConditionalWrite(WriteIf write, ReadOnlyMemory<byte>? expe
 
     public WriteIf Command { get; private set; } = write;
 
-    public void OnRead(ReadOnlyMemory<byte> context, SiblingSet state)
+    /// <param name="context">The context that the read has returned.</param>
+    /// <param name="state">The state that it has found.</param>
+    /// <param name="hasValue">Whether that state had a value at the time of the read.</param>
+    /// <param name="level">The cluster version.</param>
+    public void OnRead(ReadOnlyMemory<byte> context, SiblingSet state, bool hasValue, int level)
     {
         NeedsRead = false;
-        if (context.Span.SequenceEqual(expected!.Value.Span)) Command = Command with { Stamp = ObjectView.StampOf(state) };
-        else Outcome = Result.Changed;
+        if (!context.Span.SequenceEqual(expected!.Value.Span)) Outcome = Result.Changed;
+        else Command = Command with { Stamp = ObjectView.StampOf(state), RequiresValue = hasValue && level >= ClusterVersion.V7 };
     }
 
     /// <summary>Handles the leader's reply to <see cref="Command"/>, which is 1 if it wrote.</summary>

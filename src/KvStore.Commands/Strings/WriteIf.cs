@@ -5,8 +5,8 @@ using KvStore.Core.Objects;
 namespace KvStore.Commands.Strings;
 
 /// <summary>
-/// <c>KV.WRITEIF key ABSENT|stamp expires-at [value]</c>: writes if the key has no value, or is unchanged since the sender read
-/// it, and replies whether it did. Implements the conditional writes of the HTTP API and the .NET client outside strong buckets.
+/// <c>KV.WRITEIF key ABSENT|[LIVE:]stamp expires-at [value]</c>: writes if the key has no value, or is unchanged since the sender
+/// read it, and replies whether it did. Implements conditional writes of the HTTP API and the .NET client outside strong buckets.
 /// </summary>
 /// <param name="Value">The new value; null deletes.</param>
 /// <param name="ExpiresAt">The expiry in Unix milliseconds, or 0 for none.</param>
@@ -23,24 +23,30 @@ internal sealed record WriteIf(ReadOnlyMemory<byte>? Value, long ExpiresAt, ulon
 
     private static readonly ReadOnlyMemory<byte> Absent = "ABSENT"u8.ToArray();
 
+    /// <summary>Whether the key must also still have a value, because expiry keeps the stamp. From cluster version 7.</summary>
+    public bool RequiresValue { get; init; }
+
     public override AccessMode Access => AccessMode.Updates;
 
     public override bool MayStoreValue => Value is not null;
 
+    private static ReadOnlySpan<byte> Live => "LIVE:"u8;
+
     public Invocation On(Key key)
     {
-        ReadOnlyMemory<byte>[] args = [key.Span.ToArray(), Stamp is { } stamp
-            ? ArgumentParser.OfInteger(unchecked((long)stamp)) : Absent, ArgumentParser.OfInteger(ExpiresAt)];
+        var condition = Stamp is { } stamp ? ArgumentParser.OfInteger(unchecked((long)stamp)) : Absent;
+        if (RequiresValue) condition = (byte[])[.. Live, .. condition.Span];
+        ReadOnlyMemory<byte>[] args = [key.Span.ToArray(), condition, ArgumentParser.OfInteger(ExpiresAt)];
         return new Invocation(Name, Value is { } bytes ? [.. args, bytes] : args);
     }
 
     /// <summary>
-    /// Returns whether a state holds only this value. Any other state's context would let the writer overwrite values that it has
-    /// not seen.
+    /// Returns whether a state holds only this value, and it has not expired. Any other state's context would let the writer
+    /// overwrite values that it has not seen, or revive its own.
     /// </summary>
-    public bool IsAllOf(SiblingSet state) => Value is { } bytes
+    public bool IsAllOf(SiblingSet state, long now) => Value is { } bytes
         && ObjectView.Flatten(state).Siblings is [{ IsTombstone: false, Type: ObjectType.Bytes } only]
-        && only.Value.Span.SequenceEqual(bytes.Span) && (ExpiresAt == 0 || only.ExpiresAt == ExpiresAt);
+        && !only.IsDeadAt(now) && only.Value.Span.SequenceEqual(bytes.Span) && (ExpiresAt == 0 || only.ExpiresAt == ExpiresAt);
 
     internal static WriteIf Parse(Arguments arguments)
     {
@@ -48,15 +54,21 @@ internal sealed record WriteIf(ReadOnlyMemory<byte>? Value, long ExpiresAt, ulon
             throw RefusedException.Syntax();
         var write = new WriteIf(arguments.Count == 4 ? arguments[3] : default(ReadOnlyMemory<byte>?), expiresAt);
         if (arguments[1].Span.SequenceEqual(Absent.Span)) return write;
-        return ArgumentParser.TryInteger(arguments[1], out var stamp)
-            ? write with { Stamp = unchecked((ulong)stamp) }
+        var requiresValue = arguments[1].Span.StartsWith(Live);
+        return ArgumentParser.TryInteger(arguments[1][(requiresValue ? Live.Length : 0)..], out var stamp)
+            ? write with { Stamp = unchecked((ulong)stamp), RequiresValue = requiresValue }
             : throw RefusedException.Syntax();
     }
 
     private protected override ObjectType? WorksOn => ObjectType.Bytes;
 
-    private protected override Decision Decide(KeyValue current, CommandContext at) =>
-        (Stamp is { } stamp ? current.Stamp == stamp : current is { Exists: false, HasHiddenValue: false })
-            ? new Decision(Value is { } bytes ? new Change.Put(bytes, ExpiresAt) : Change.Deletion, Reply.One)
-            : Decision.Only(Reply.Zero);
+    private protected override Decision Decide(KeyValue current, CommandContext at) => Holds(current)
+        ? new Decision(Value is { } bytes ? new Change.Put(bytes, ExpiresAt) : Change.Deletion, Reply.One)
+        : Decision.Only(Reply.Zero);
+
+    private bool Holds(KeyValue current)
+    {
+        var hasValue = current.Exists || current.HasHiddenValue;
+        return Stamp is { } stamp ? current.Stamp == stamp && (hasValue || !RequiresValue) : !hasValue;
+    }
 }

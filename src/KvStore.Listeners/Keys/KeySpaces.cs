@@ -26,7 +26,7 @@ internal sealed class KeySpaces(KeyValueGateway gateway, BucketChanges changes, 
     /// <summary>Runs commands atomically on several keys.</summary>
     internal MultiKeyRunner Together => _together ?? LazyInitializer.EnsureInitialized(ref _together, NewRunner);
 
-    internal KeyUpdates Updates { get; } = new(gateway);
+    internal KeyUpdates Updates { get; } = new(gateway, ring);
 
     internal KeyCounting Counting { get; } = new(gateway.Coordinator, ring, gateway.Time);
 

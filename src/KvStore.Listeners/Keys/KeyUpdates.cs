@@ -4,6 +4,7 @@ using KvStore.Commands.Strings;
 using KvStore.Core.Calls;
 using KvStore.Core.Identity;
 using KvStore.Core.Objects;
+using KvStore.Core.Placement;
 using KvStore.Wire;
 
 namespace KvStore.Listeners.Keys;
@@ -12,7 +13,7 @@ namespace KvStore.Listeners.Keys;
 /// HTTP operations that run on a key's leader, which serializes them: increments, and conditional writes outside strong buckets.
 /// Thread-safe.
 /// </summary>
-internal sealed class KeyUpdates(KeyValueGateway gateway)
+internal sealed class KeyUpdates(KeyValueGateway gateway, Func<Ring> ring)
 {
     /// <summary>The problem code for a value that the command cannot operate on.</summary>
     public const string Unfit = "UNFIT";
@@ -24,7 +25,8 @@ internal sealed class KeyUpdates(KeyValueGateway gateway)
         "MISMATCH", "the key has a value; nothing was changed, read it and decide again");
 
     private static readonly Problem Changed = new(
-        "MISMATCH", "the key has been written or deleted since it was read; nothing was changed, read it and decide again");
+        "MISMATCH",
+        "the key has been written or deleted since it was read, or has expired; nothing was changed, read it and decide again");
 
     private static readonly Problem Unsettled = new(
         "TRYAGAIN", "the copies of the key did not agree in time; nothing was changed, try again");
@@ -51,10 +53,10 @@ internal sealed class KeyUpdates(KeyValueGateway gateway)
             {
                 if (!(await Read(key, write.NeedsRepair, Rest(), cancelled)).TryGet(out var found, out var unread))
                     return unread with { Text = $"{unread.Text}; nothing was changed" };
-                if (KeyValue.Of(found.State, options.Bucket.Conflicts, gateway.CurrentContext().Now, out _).Type
-                    is not ObjectType.Bytes and var type)
-                    return Problem.NoValue(type);
-                write.OnRead(found.Context, found.State);
+                var readAt = found.Time > 0 ? found.Time : gateway.Now;
+                var current = KeyValue.Of(found.State, options.Bucket.Conflicts, readAt, out _);
+                if (current.Type != ObjectType.Bytes) return Problem.NoValue(current.Type);
+                write.OnRead(found.Context, found.State, current.Exists || current.HasHiddenValue, ring().Level);
             }
             else if ((await Run(key, write.Command.On(key.Key), Rest(), cancelled)).TryGet(out var reply, out var problem))
                 write.OnReply(reply);
@@ -75,7 +77,7 @@ internal sealed class KeyUpdates(KeyValueGateway gateway)
     private async Task<ReadOnlyMemory<byte>> ContextAfter(
         BucketKey key, WriteIf write, TimeSpan within, CancellationToken cancelled) =>
         write.Value is not null && (await Read(key, repairs: false, within, cancelled)).TryGet(out var found, out _)
-        && write.IsAllOf(found.State)
+        && write.IsAllOf(found.State, Math.Max(found.Time, gateway.Now))
             ? found.Context
             : default;
 

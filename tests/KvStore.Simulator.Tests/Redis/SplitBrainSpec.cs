@@ -65,7 +65,7 @@ public sealed class SplitBrainSpec
 
         var key = new BucketKey(BucketName.Default, Key.Of("{t}new"));
         var options = new VersionOptions(spaces.Ring.Buckets.Find(BucketName.Default)!);
-        var conditionalPut = await new KeyUpdates(spaces.Gateway).Write(key, "1"u8.ToArray(), options, CancellationToken.None);
+        var conditionalPut = await spaces.Updates.Write(key, "1"u8.ToArray(), options, CancellationToken.None);
         Assert.StartsWith(Refusal, $"-{conditionalPut.Problem?.Code} {conditionalPut.Problem?.Text}", StringComparison.Ordinal);
         var restore = new RestoreBatch([new RestoredKey(key.Key, [new RestoredValue("1"u8.ToArray())])], Replaces: false);
         Assert.NotNull((await new RestoredKeys(spaces).Write(key.Bucket, restore, CancellationToken.None)).Problem);

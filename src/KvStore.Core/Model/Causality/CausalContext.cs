@@ -14,6 +14,17 @@ internal sealed record CausalContext(VersionVector Seen, HybridTimestamp Latest)
     /// <summary>Returns the context of a reader that has seen this state.</summary>
     public static CausalContext Of(SiblingSet set) => set.IsEmpty ? None : new CausalContext(set.Context, LatestOf(set));
 
+    /// <summary>
+    /// Returns the context of a client that has seen this state at a time. Each expiry counts as an event after the latest write,
+    /// so a condition on the context fails once a value that the client has seen has expired.
+    /// </summary>
+    public static CausalContext At(SiblingSet set, long wallMilliseconds)
+    {
+        var context = Of(set);
+        var expired = (ulong)SiblingView.CountExpired(set, wallMilliseconds);
+        return expired == 0 ? context : context with { Latest = new HybridTimestamp(context.Latest.Value + expired) };
+    }
+
     /// <summary>The <see cref="Latest"/> of a state's context.</summary>
     public static HybridTimestamp LatestOf(SiblingSet set) => SiblingView.Latest(set)?.Timestamp ?? HybridTimestamp.None;
 }

@@ -88,15 +88,19 @@ internal static class SiblingView
         ExpiredLatest(set, wallMilliseconds) is not null;
 
     /// <summary>Whether the state has a value that has expired, but that an earlier time would show.</summary>
-    public static bool HasExpiredValue(SiblingSet set, long wallMilliseconds)
+    public static bool HasExpiredValue(SiblingSet set, long wallMilliseconds) => CountExpired(set, wallMilliseconds) > 0;
+
+    /// <summary>Returns the number of values that have expired, but that an earlier time would show.</summary>
+    public static int CountExpired(SiblingSet set, long wallMilliseconds)
     {
+        var count = 0;
         foreach (var sibling in ObjectView.Flatten(set).Siblings)
         {
             if (!sibling.IsTombstone && sibling.IsDeadAt(wallMilliseconds))
-                return true;
+                count++;
         }
 
-        return false;
+        return count;
     }
 
     /// <summary>

@@ -42,7 +42,7 @@ internal sealed class ClientRead(
             return ClientProtocol.BadRequest.WrongType(get.Request, ObjectView.HeadOf(outcome.State)?.Type);
         return new ClientProtocol.GetDone(get.Request, outcome.Result, state ?? SiblingSet.Empty, outcome.Tally)
         {
-            Context = get.WantsContext ? node.Contexts.Seal(get.Key, CausalContext.Of(outcome.State)) : default,
+            Context = get.WantsContext ? node.Contexts.Seal(get.Key, CausalContext.At(outcome.State, now)) : default,
             Time = now,
         };
     }
