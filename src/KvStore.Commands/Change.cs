@@ -12,6 +12,9 @@ internal abstract record Change
 
     public static readonly Change Deletion = new Delete();
 
+    /// <summary>Whether a value that is written without an expiry is exempt from its bucket's default time to live.</summary>
+    public bool IsPermanent { get; init; }
+
     /// <summary>The length of the longest value or member name that the change writes, in bytes.</summary>
     internal int Longest => this switch { Put put => put.Value.Length, PutMembers put => put.Members.Longest, _ => 0 };
 
@@ -19,8 +22,13 @@ internal abstract record Change
     internal static Change? DeletionOf(KeyValue current) => current.MayBeSeen ? Deletion : null;
 
     /// <summary>Returns a change that writes another key's value and expiry.</summary>
-    internal static Change CopyOf(KeyValue current) =>
-        current.Members is { } members ? new PutMembers(members, current.ExpiresAt) : new Put(current.Bytes, current.ExpiresAt);
+    internal static Change CopyOf(KeyValue current) => current.Members is { } members
+        ? new PutMembers(members, current.ExpiresAt) { IsPermanent = current.IsPermanent }
+        : Update(current, current.Bytes);
+
+    /// <summary>Returns a change that writes a string, and keeps the key's expiry or its lack of one.</summary>
+    internal static Put Update(KeyValue current, ReadOnlyMemory<byte> value) =>
+        new(value, current.ExpiresAt) { IsPermanent = current.IsPermanent };
 
     /// <summary>Returns the key's value after the change.</summary>
     public KeyValue After(KeyValue before) => this switch
@@ -29,9 +37,14 @@ internal abstract record Change
         {
             History = put.Added is not { } added ? ValueHistory.Replaced
                 : (before.Exists && before.ExpiresAt == put.ExpiresAt ? before.History : ValueHistory.Replaced).Plus(added),
+            AwaitsDefaultExpiry = put.ExpiresAt == 0 && !IsPermanent,
         },
-        PutMembers { Members.Count: > 0 } put => KeyValue.Of(put.Members, put.ExpiresAt) with { Version = before.NextVersion },
-        Expire expire => before with { ExpiresAt = expire.At, Version = before.NextVersion },
+        PutMembers { Members.Count: > 0 } put => KeyValue.Of(put.Members, put.ExpiresAt) with
+        {
+            Version = before.NextVersion,
+            AwaitsDefaultExpiry = put.ExpiresAt == 0 && !IsPermanent,
+        },
+        Expire expire => before with { ExpiresAt = expire.At, Version = before.NextVersion, AwaitsDefaultExpiry = false },
         Delete or PutMembers => before.Emptied() with { Version = before.NextVersion },
         _ => throw new UnreachableException(),
     };

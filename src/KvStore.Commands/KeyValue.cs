@@ -37,6 +37,15 @@ internal readonly record struct KeyValue(bool Exists, ReadOnlyMemory<byte> Bytes
     /// <summary>Whether a key without a value still stores an expired one, which a reader with a slow clock sees.</summary>
     public bool HasExpiredValue { get; init; }
 
+    /// <summary>
+    /// Whether a command has just created or replaced the value without an expiry. It gets its bucket's default time to live when
+    /// it is stored.
+    /// </summary>
+    public bool AwaitsDefaultExpiry { get; init; }
+
+    /// <summary>Whether the key has a value without an expiry, and stays so in a bucket with a default time to live.</summary>
+    public bool IsPermanent => Exists && ExpiresAt == 0 && !AwaitsDefaultExpiry;
+
     /// <summary>Whether a delete must write, because some reader could otherwise see a value afterwards.</summary>
     public bool MayBeSeen => Exists || HasHiddenValue || HasExpiredValue;
 

@@ -119,6 +119,13 @@ public sealed class CasesSpec
         v          | KV.WRITEIF k 0 50000 w     | :1                     | w@50000
         v          | KV.WRITEIF k -7 0 w        | :0                     | v
         v          | KV.WRITEIF k 0 0           | :1                     | -
+        v@20000    | KV.WRITEIF k LIVE:0 0 w    | :1                     | w
+        v@9000     | KV.WRITEIF k LIVE:0 0 w    | :0                     | v@9000
+        v@9000     | KV.WRITEIF k 0 0 w         | :1                     | w
+        ab@20000   | KV.RENEWIF k a 30000       | :1                     | ab@40000
+        ab@20000   | KV.RENEWIF k b 30000       | :0                     | ab@20000
+        ab@20000   | KV.RENEWIF k a 5000        | :0                     | ab@20000
+        ab         | KV.RENEWIF k a 30000       | :0                     | ab
         v          | KV.WRITEIF k x 0           | -ERR syntax error      | v
         v          | KV.WRITEIF k 0 -1 w        | -ERR syntax error      | v
         v#2        | KV.PUT k w VERSION 2       | *4 $5 value $1 w $7 version :3         | w#3

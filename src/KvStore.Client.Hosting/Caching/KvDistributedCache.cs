@@ -2,8 +2,10 @@ using System.Buffers;
 using KvStore.Client.Requests;
 using KvStore.Commands;
 using KvStore.Commands.Calls;
+using KvStore.Commands.Expiries;
 using KvStore.Core.Buckets;
 using KvStore.Core.Identity;
+using KvStore.Core.Placement;
 using KvStore.Hosting;
 using KvStore.Transport;
 using KvStore.Wire;
@@ -83,7 +85,7 @@ internal sealed class KvDistributedCache(KvClient client, KvStoreCacheOptions se
         var start = await Fetch(name, readHeader, token);
         if (CacheHeader.Read(start.Span) is not { Sliding: > 0 } header) return;
         var life = header.TimeToLive(client.WallMilliseconds);
-        if (life > 0) (await Extend(name, life.Value, token)).ValueOrThrow();
+        if (life > 0) (await Extend(name, start, life.Value, token)).ValueOrThrow();
     });
 
     public void Remove(string key) => RemoveAsync(key).GetAwaiter().GetResult();
@@ -142,10 +144,10 @@ internal sealed class KvDistributedCache(KvClient client, KvStoreCacheOptions se
         var entry = await Fetch(name, ObjectCalls.Of("GET", name.Key), cancelled);
         if (CacheHeader.Read(entry.Span) is not { } header) return null;
         var life = header.TimeToLive(client.WallMilliseconds);
-        // The refresh of an earlier entry may have extended this one's key beyond its absolute expiry.
+        // A renewal that was delayed may have extended the key beyond the absolute expiry.
         if (life <= 0) return null;
         // The value is valid even if this fails, and the client logs the failure.
-        if (header.Sliding > 0) await Extend(name, life!.Value, cancelled);
+        if (header.Sliding > 0) await Extend(name, entry[..CacheHeader.Length], life!.Value, cancelled);
         return entry[CacheHeader.Length..];
     }
 
@@ -158,7 +160,14 @@ internal sealed class KvDistributedCache(KvClient client, KvStoreCacheOptions se
         return ObjectCalls.IsNothing(reply) ? default : ObjectCalls.Bytes(reply);
     }
 
-    /// <summary>With GT, PEXPIRE only postpones an expiry.</summary>
-    private Task<ObjectResult<Reply>> Extend(BucketKey name, long milliseconds, CancellationToken cancelled) => client.Invoke(
-        name, ObjectCalls.Of("PEXPIRE", name.Key, ArgumentParser.OfInteger(milliseconds), ObjectCalls.Word("GT")), cancelled);
+    /// <summary>Postpones an entry's expiry, unless an entry with another header has replaced it since the read.</summary>
+    private async Task<ObjectResult<Reply>> Extend(
+        BucketKey name, ReadOnlyMemory<byte> header, long milliseconds, CancellationToken cancelled)
+    {
+        var ring = await client.RequireRing(isFresh: false, cancelled);
+        var command = ring.Level >= ClusterVersion.V7
+            ? RenewIf.Of(name.Key.Memory, header, milliseconds)
+            : ObjectCalls.Of("PEXPIRE", name.Key, ArgumentParser.OfInteger(milliseconds), ObjectCalls.Word("GT"));
+        return await client.Invoke(name, command, cancelled);
+    }
 }

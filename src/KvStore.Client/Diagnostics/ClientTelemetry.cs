@@ -3,6 +3,7 @@ using System.Diagnostics.Metrics;
 using System.Runtime.CompilerServices;
 using Akka.Actor;
 using KvStore.Client.Requests;
+using KvStore.Commands.Expiries;
 using KvStore.Commands.Strings;
 using KvStore.Commands.Transactions;
 using KvStore.Core.StrongCalls;
@@ -71,7 +72,7 @@ internal sealed class ClientTelemetry(ILogger logger, ITimeProvider clock, Addre
         "SET" => "put",
         "DEL" => "delete",
         "INCRBY" => "increment",
-        "PEXPIRE" => "expire",
+        "PEXPIRE" or RenewIf.Name => "expire",
         "KV.MEMBERS" => "read_members",
         Transaction.Name => "transaction",
         WriteIf.Name => "compare_and_set",

@@ -25,7 +25,8 @@ internal readonly record struct TypedWrite(ReadOnlyMemory<byte>? Value, KeyExpir
         if (!Expiry.IsKept) return [ObjectCalls.Of("SET", key, [value, .. OptionFor(life)])];
 
         // If the latest sibling has expired, commands see no key, and KEEPTTL would drop the expiry of the sibling that was read.
-        if (SiblingExpiry is { } kept) return [kept == 0 ? ObjectCalls.Of("SET", key, value) : SetUntil(key, value, kept)];
+        if (SiblingExpiry is 0) return [ObjectCalls.Of("SET", key, value), ObjectCalls.Of("PERSIST", key)];
+        if (SiblingExpiry is { } kept) return [SetUntil(key, value, kept)];
         var keeping = ObjectCalls.Of("SET", key, value, ObjectCalls.Word("KEEPTTL"));
         if (life is null) return [keeping];
 

@@ -1,5 +1,6 @@
 using System.Text;
 using KvStore.Commands.Calls;
+using KvStore.Commands.Expiries;
 using KvStore.Commands.Streams;
 using KvStore.Commands.Strings;
 using KvStore.Commands.Transactions;
@@ -64,6 +65,7 @@ internal static class RuleCheck
         StreamRead.LastIdCommand => ["XREAD"],
         ListMove.Condition => ["LINDEX"],
         ReadMark.Name => ["EXISTS"],
+        RenewIf.Name => ["PEXPIRE"],
         // In this form, the caller supplies the function's source.
         "FCALL" => [name, "EVAL"],
         "FCALL_RO" => [name, "EVAL_RO"],

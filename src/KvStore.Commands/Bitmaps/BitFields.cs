@@ -63,7 +63,7 @@ internal static class BitFields
         var bytes = Bits.Copy(current.Bytes.Span, lastWritten, at);
         var isChanged = bytes.Length > current.Bytes.Length;
         var replies = MemberReplies.List(operations.Select(Apply));
-        return new Decision(isChanged ? new Change.Put(bytes, current.ExpiresAt) : null, replies);
+        return new Decision(isChanged ? Change.Update(current, bytes) : null, replies);
 
         Reply Apply(Operation operation)
         {

@@ -44,7 +44,7 @@ internal static class BitmapCommands
             if (before == bit && offset / 8 < current.Bytes.Length) return Decision.Only(MemberReplies.Of(before));
             var bytes = Bits.Copy(current.Bytes.Span, offset, at);
             Bits.Set(bytes, offset, bit);
-            return new Decision(new Change.Put(bytes, current.ExpiresAt), MemberReplies.Of(before));
+            return new Decision(Change.Update(current, bytes), MemberReplies.Of(before));
         };
     }
 

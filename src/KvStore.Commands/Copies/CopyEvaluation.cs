@@ -32,6 +32,9 @@ internal sealed class CopyEvaluation(
     /// <summary>The error of a full bucket, or null. No leader sees a command's whole change, so it is judged here.</summary>
     public Reply.Error? Full { get; init; }
 
+    /// <summary>Whether the bucket has a default time to live.</summary>
+    public bool HasDefaultTtl { get; init; }
+
     /// <summary>The commands that have finished, in order.</summary>
     public List<CopyResult> Results { get; } = [];
 
@@ -145,13 +148,19 @@ internal sealed class CopyEvaluation(
         var commit = new CopyStep.Commit([], [], bytes);
         foreach (var part in copies.ByPartition(_used))
         {
-            var patches = part.Where(_changed.ContainsKey).Select(copy => PatchKey.Of(copy.Name, copy.Value, _changed[copy]))
-                .ToList();
+            var patches = part.Where(_changed.ContainsKey).SelectMany(PatchesOf).ToList();
             var watched = part.Select(copy => copy.WatchedAt(expiryTime)).ToList();
             (patches.Count > 0 ? commit.Writes : commit.Checks).Add(
                 new CopyPart(part.First().Name, Transaction.Of(watched, patches)) { KeyCount = watched.Count });
         }
         return commit;
+    }
+
+    private Invocation[] PatchesOf(KeyCopy copy)
+    {
+        var after = _changed[copy];
+        var patch = PatchKey.Of(copy.Name, copy.Value, after);
+        return HasDefaultTtl && after.IsPermanent ? [patch, PatchKey.Persist(copy.Name, after)] : [patch];
     }
 }
 

@@ -62,6 +62,18 @@ internal sealed record PatchKey(ReadOnlyMemory<byte> Key, ReadOnlyMemory<byte> E
         return new Invocation(Name, [key, fields.Written]);
     }
 
+    /// <summary>
+    /// Returns a patch that follows the one for this value, and exempts it from the default time to live. It changes no content.
+    /// </summary>
+    public static Invocation Persist(ReadOnlyMemory<byte> key, KeyValue value)
+    {
+        var fields = new FieldBuffer();
+        fields.Count((int)(value.Members is null ? Kind.Expire : Kind.Edit));
+        fields.Count(value.ExpiresAt);
+        fields.Count((int)value.Type);
+        return new Invocation(Name, [key, fields.Written]);
+    }
+
     public override Reply Run(KeyValues keys, CommandContext at)
     {
         var fields = new FieldReader(Encoded);
@@ -74,7 +86,8 @@ internal sealed record PatchKey(ReadOnlyMemory<byte> Key, ReadOnlyMemory<byte> E
             Kind.Delete => [Change.Deletion],
             Kind.Expire => [new Change.Expire(expiresAt)],
             Kind.Value => ReadValue(ref fields, expiresAt, current.Exists),
-            Kind.Edit => [new Change.PutMembers(ReadEdits(ref fields, current.Members!, at.Now), expiresAt)],
+            Kind.Edit =>
+                [new Change.PutMembers(ReadEdits(ref fields, current.Members!, at.Now), expiresAt) { IsPermanent = true }],
             _ when MembersCodec.TryDecode(type, fields.Bytes(), out var all) =>
                 [new Change.PutMembers(kind == Kind.Rebuild ? current.Members!.RebuiltAs(all) : all, expiresAt)],
             _ => [],

@@ -18,8 +18,7 @@ internal static class ExpiryCommands
             arguments => Expire(arguments, ExpiryUnit.SecondsSince1970)),
         Generic.OnKey("PEXPIREAT", -3, Stores | Fast | NeedsMajority, "Sets the expiry as a Unix time in milliseconds.",
             arguments => Expire(arguments, ExpiryUnit.MillisecondsSince1970)),
-        Generic.OnKey("PERSIST", 2, Stores | Fast | NeedsMajority, "Removes the expiry.", _ => (current, _) =>
-            current.ExpiresAt == 0 ? Decision.Only(Reply.Zero) : new Decision(new Change.Expire(At: 0), Reply.One)),
+        Generic.OnKey("PERSIST", 2, Stores | Fast | NeedsMajority, "Removes the expiry.", _ => Persist),
         Generic.OnKey("TTL", 2, Reads | Fast, "Returns the remaining time to live in seconds.",
             _ => Show(ExpiryUnit.Seconds)) with { Tips = CommandTips.Varies },
         Generic.OnKey("PTTL", 2, Reads | Fast, "Returns the remaining time to live in milliseconds.",
@@ -45,6 +44,11 @@ internal static class ExpiryCommands
             return new Decision(hasPassed ? Change.Deletion : new Change.Expire(time), Reply.One);
         };
     }
+
+    /// <summary>Also exempts a value that the same transaction or script has written from the default time to live.</summary>
+    private static Decision Persist(KeyValue current, CommandContext at) => !current.Exists || current.IsPermanent
+        ? Decision.Only(Reply.Zero)
+        : new Decision(new Change.Expire(At: 0), current.ExpiresAt == 0 ? Reply.Zero : Reply.One);
 
     /// <summary>Replies with the key's expiry, -1 if it has none, or -2 if the key does not exist.</summary>
     private static OnKey Show(ExpiryUnit unit) => (current, at) => Decision.Only(

@@ -23,7 +23,7 @@ internal static class HyperLogLogCommands
     {
         var (sketch, isChanged) = (new HyperLogLog(current, at.Work ?? new WorkBudget()), !current.Exists);
         foreach (var element in arguments.From(1)) isChanged |= sketch.Add(element.Span);
-        return new Decision(isChanged ? new Change.Put(sketch.Encode(), current.ExpiresAt) : null, MemberReplies.Of(isChanged));
+        return new Decision(isChanged ? Change.Update(current, sketch.Encode()) : null, MemberReplies.Of(isChanged));
     };
 
     private static OnKeys Count(Arguments arguments) => (keys, at) =>
@@ -38,7 +38,7 @@ internal static class HyperLogLogCommands
         target.MergeFrom(registers);
         var bytes = target.Encode();
         if (bytes.Length > at.MaxValueBytes) return CommandErrors.TooLarge(bytes.Length, at.MaxValueBytes);
-        keys.Apply(arguments[0], new Change.Put(bytes, current.ExpiresAt));
+        keys.Apply(arguments[0], Change.Update(current, bytes));
         return Reply.Ok;
     };
 

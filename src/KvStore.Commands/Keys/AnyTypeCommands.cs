@@ -66,7 +66,8 @@ internal static class AnyTypeCommands
                 : throw new RefusedException(RestoreErrors.Ttl);
             if (!isAbsolute && time > long.MaxValue - at.Now) return Decision.Only(RestoreErrors.ExpireTime);
             var made = Payload.Read(arguments[2], at) with { ExpiresAt = time == 0 || isAbsolute ? time : at.Now + time };
-            return new Decision(made.IsPast(at.ExpiryTime) ? Change.DeletionOf(current) : Change.CopyOf(made), Reply.Ok);
+            var creation = Change.CopyOf(made) with { IsPermanent = false };
+            return new Decision(made.IsPast(at.ExpiryTime) ? Change.DeletionOf(current) : creation, Reply.Ok);
         };
     }
 

@@ -134,8 +134,8 @@ internal sealed class KeyEvents
 
     private string? NameOfWrite(in KeyTransition key, Reply reply) => NameOfRemoval(key, reply) ?? _command.Name switch
     {
-        "EXPIRE" or "PEXPIRE" or "EXPIREAT" or "PEXPIREAT" or "PERSIST" or "GETEX" =>
-            key.After.ExpiresAt == 0 ? "persist" : "expire",
+        "EXPIRE" or "PEXPIRE" or "EXPIREAT" or "PEXPIREAT" or "PERSIST" or "GETEX" or RenewIf.Name =>
+            key.After.ExpiresAt != 0 ? "expire" : key.Before.ExpiresAt != 0 ? "persist" : null,
         "COPY" => "copy_to",
         "INCR" or "DECR" or "DECRBY" => "incrby",
         "BITFIELD" => "setbit",

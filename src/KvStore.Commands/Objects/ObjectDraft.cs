@@ -24,6 +24,7 @@ internal sealed class ObjectDraft
 
     private readonly Members _found;
     private readonly long _expiresAt;
+    private readonly bool _isPermanent;
     private Members _members;
     private long _writes;
 
@@ -33,6 +34,7 @@ internal sealed class ObjectDraft
         if (current.Exists && current.Type != type) throw new RefusedException(CommandErrors.WrongType);
         _found = _members = current.Exists ? current.Members! : Members.Empty(type);
         (_expiresAt, At, Work) = (current.ExpiresAt, at, at.Work ?? new WorkBudget());
+        _isPermanent = current.IsPermanent;
     }
 
     public CommandContext At { get; }
@@ -55,7 +57,8 @@ internal sealed class ObjectDraft
     public long Bytes => _members.Bytes;
 
     /// <summary>The resulting change, or null if nothing was modified.</summary>
-    public Change? Change => _members == _found ? null : new Change.PutMembers(WithoutSomeExpired(), _expiresAt);
+    public Change? Change =>
+        _members == _found ? null : new Change.PutMembers(WithoutSomeExpired(), _expiresAt) { IsPermanent = _isPermanent };
 
     public Member? Find(ReadOnlyMemory<byte> name)
     {

@@ -62,7 +62,7 @@ internal sealed class BoundedIncrement
         if (put is null) return Decision.Only(reply);
         return expiresAt != 0 && expiresAt <= at.ExpiryTime
             ? new Decision(Change.DeletionOf(current), reply)
-            : new Decision(put with { ExpiresAt = expiresAt }, reply);
+            : new Decision(put with { ExpiresAt = expiresAt, IsPermanent = _persists || current.IsPermanent }, reply);
     }
 
     private static long IntegerOf(ReadOnlyMemory<byte> text, string what) => ArgumentParser.TryInteger(text, out var number)

@@ -68,8 +68,8 @@ internal sealed record Set(ReadOnlyMemory<byte> Value) : KeyCommand
         if (Condition == (current.Exists ? SetCondition.IfNone : SetCondition.IfSome))
             return Decision.Only(ReturnsOld ? Reply.Of(current) : Reply.None);
         if (Comparison is { } comparison && Mismatch(comparison, current, at.Work) is { } reply) return Decision.Only(reply);
-        return new Decision(
-            new Change.Put(Value, KeepsExpiry ? current.ExpiresAt : expiresAt), ReturnsOld ? Reply.Of(current) : Reply.Ok);
+        var change = KeepsExpiry ? Change.Update(current, Value) : new Change.Put(Value, expiresAt);
+        return new Decision(change, ReturnsOld ? Reply.Of(current) : Reply.Ok);
     }
 
     /// <summary>Returns the reply if the comparison prevents the write, or null.</summary>

@@ -89,7 +89,8 @@ internal static class StringCommands
                 return Decision.Only(current.Exists ? wrong : Reply.None);
             var deletes = time != 0 && time <= at.ExpiryTime;
             if (!current.Exists) return new Decision(deletes ? Change.DeletionOf(current) : null, Reply.None);
-            return new Decision(current.ExpiresAt == time ? null : new Change.Expire(time), Reply.Of(current));
+            var isUnchanged = time == 0 ? current.IsPermanent : current.ExpiresAt == time;
+            return new Decision(isUnchanged ? null : new Change.Expire(time), Reply.Of(current));
         };
     }
 
@@ -101,7 +102,7 @@ internal static class StringCommands
         var bytes = new byte[length];
         current.Bytes.CopyTo(bytes);
         arguments[1].CopyTo(bytes.AsMemory(current.Bytes.Length));
-        return new Decision(new Change.Put(bytes, current.ExpiresAt), new Reply.Integer(length));
+        return new Decision(Change.Update(current, bytes), new Reply.Integer(length));
     };
 
     /// <summary>Adds to an integer and keeps its expiry. A missing key counts as 0.</summary>
@@ -114,7 +115,7 @@ internal static class StringCommands
         // The sum overflowed if its sign differs from that of both operands.
         if (((before ^ after) & (amount ^ after)) < 0) return Decision.Only(CommandErrors.Overflow);
         return new Decision(
-            new Change.Put(ArgumentParser.OfInteger(after), current.ExpiresAt) { Added = amount }, new Reply.Integer(after));
+            Change.Update(current, ArgumentParser.OfInteger(after)) with { Added = amount }, new Reply.Integer(after));
     };
 
     private static ScatterCommand GetEach(Arguments arguments) => new(

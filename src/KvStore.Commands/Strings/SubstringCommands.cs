@@ -47,7 +47,7 @@ internal static class SubstringCommands
             var bytes = new byte[length];
             current.Bytes.CopyTo(bytes);
             part.CopyTo(bytes.AsMemory((int)offset));
-            return new Decision(new Change.Put(bytes, current.ExpiresAt), MemberReplies.Of(length));
+            return new Decision(Change.Update(current, bytes), MemberReplies.Of(length));
         };
     }
 
@@ -58,6 +58,6 @@ internal static class SubstringCommands
             || LongDouble.Read(arguments[1].Span, work) is not { } amount)
             throw new RefusedException(DoubleText.NotOne);
         var sum = LongDouble.WriteSum(before, amount);
-        return new Decision(new Change.Put(sum, current.ExpiresAt), new Reply.Bytes(sum));
+        return new Decision(Change.Update(current, sum), new Reply.Bytes(sum));
     };
 }

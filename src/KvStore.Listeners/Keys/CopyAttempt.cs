@@ -72,6 +72,7 @@ internal sealed class CopyAttempt(
         var evaluation = new CopyEvaluation(calls.ConvertAll(call => (call.Command, call.Invocation)), copies, IsLarge)
         {
             KeepsSlots = calls[0].Origin is { KeepsSlots: true },
+            HasDefaultTtl = calls[0].Bucket.DefaultTtl is not null,
             Full = gateway.Sizes.Of(calls[0].Bucket)?.WhyFull is { } reason ? ReceivedCommand.FullError(reason) : null,
         };
         var (at, began) = (context(), gateway.Time.GetTimestamp());

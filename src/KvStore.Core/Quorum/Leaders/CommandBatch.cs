@@ -399,7 +399,7 @@ internal sealed class CommandBatch(ImmutableArray<BatchKey> keys, BucketDefiniti
 
         // With the bucket's default time to live, a restored key would differ from its backup, and a transaction's record could
         // expire before the transaction has ended.
-        if (changed.Exists && changed.Restored is null && !key.IsRecord)
+        if (changed is { Exists: true, IsPermanent: false, Restored: null } && !key.IsRecord)
             expiresAt = Bucket.ExpiryOf(changed.ExpiresAt, time.WallMilliseconds);
         key.Content = changed with
         {

@@ -28,6 +28,9 @@ internal readonly record struct KeyContent(bool Exists, ReadOnlyMemory<byte> Byt
     /// <summary>Whether a key without a value still stores one that has expired.</summary>
     public bool HasExpired { get; init; }
 
+    /// <summary>Whether a change leaves the key without an expiry, even if its bucket has a default time to live.</summary>
+    public bool IsPermanent { get; init; }
+
     /// <summary>The members of a hash, list, set or sorted set (at least one); null for a string.</summary>
     public Members? Members { get; init; }
 

@@ -123,5 +123,6 @@ internal sealed class CommandFunction(ReceivedCommand command, CommandContext in
     {
         Members = after.Members,
         History = after.History,
+        IsPermanent = after.IsPermanent,
     };
 }
