@@ -3,7 +3,7 @@ using Akka.Configuration;
 using Akka.Dispatch;
 using Akka.Event;
 
-namespace KvStore.Client.Tests;
+namespace KvStore.TestSupport.InProcess;
 
 /// <summary>The scheduler of a machine whose wall clock is wrong. Its monotonic clock and its timers are right.</summary>
 public sealed class WrongWallClock(Config settings, ILoggingAdapter log) : SchedulerBase(settings, log), IDisposable
@@ -20,10 +20,10 @@ public sealed class WrongWallClock(Config settings, ILoggingAdapter log) : Sched
     private IScheduler Real => _real;
 
     /// <summary>Returns the settings of an actor system whose clock is ahead by these hours, which may be negative.</summary>
-    public static Config AheadBy(int hours) => ConfigurationFactory.ParseString($"""
+    public static string AheadBy(int hours) => $"""
         akka.scheduler.implementation = "{typeof(WrongWallClock).AssemblyQualifiedName}"
         test.clock-error-hours = {hours}
-        """);
+        """;
 
     public void Dispose() => _real.Dispose();
 
