@@ -37,7 +37,7 @@ internal sealed class JsonContracts
 
     /// <summary>Returns what no value of a type would keep, or null.</summary>
     public Loss? LossOf(Type type) =>
-        _losses.GetOrAdd(type, static (type, self) => new TypeCheck(self).Find(type, TypeNames.Of(type)), this);
+        _losses.GetOrAdd(type, static (type, self) => new ContractCheck(self).Find(type, TypeNames.Of(type)), this);
 
     public HiddenState HiddenStateOf(JsonTypeInfo contract) =>
         _hidden.GetOrAdd(contract.Type, static (_, contract) => new HiddenState(contract), contract);

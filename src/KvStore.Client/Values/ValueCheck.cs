@@ -6,8 +6,8 @@ using System.Text.Json.Serialization.Metadata;
 namespace KvStore.Client.Values;
 
 /// <summary>
-/// Searches a value whose type has passed the <see cref="TypeCheck"/> for what a read would not return: an object of another type
-/// than the declared one, or <see cref="HiddenState"/>. Used for one search; not thread-safe.
+/// Searches a value whose type has passed the <see cref="ContractCheck"/> for what a read would not return: an object of
+/// another type than the declared one, or <see cref="HiddenState"/>. Used for one search; not thread-safe.
 /// </summary>
 internal sealed class ValueCheck(JsonContracts contracts)
 {
@@ -79,7 +79,7 @@ internal sealed class ValueCheck(JsonContracts contracts)
 
     private Loss? FindInCollection(object value, JsonTypeInfo contract, string member)
     {
-        if (BesideItems.GetOrAdd(value.GetType(), TypeCheck.FindBesideItems) is { } beside) return beside;
+        if (BesideItems.GetOrAdd(value.GetType(), ContractCheck.FindBesideItems) is { } beside) return beside;
         if (value is not IEnumerable collection || !NeedsCheck(contract.ElementType!)) return null;
         foreach (var item in ItemsOf(collection, contract))
         {

@@ -10,7 +10,7 @@ namespace KvStore.Client.Values;
 /// Searches the contracts of a type and of its members for what a read could never restore. A type or member with a converter is
 /// trusted. Used for one search; not thread-safe.
 /// </summary>
-internal sealed class TypeCheck(JsonContracts contracts)
+internal sealed class ContractCheck(JsonContracts contracts)
 {
     private readonly HashSet<Type> _visited = [];
 
