@@ -6,11 +6,11 @@ namespace KvStore.Cli;
 public sealed class UpgradeVerdictSpec
 {
     private static readonly NodeFacts Well = new(
-        new Version(0, 10, 0), ReleaseClusterVersion: 6, "e1") { IncompletePartitions = 0 };
-    private static readonly MemberFacts New = new("", "", "", HighestClusterVersion: 6) { Reported = Well };
-    private static readonly MemberFacts Held = New with { HighestClusterVersion = 5 };
+        new Version(0, 10, 0), ReleaseClusterVersion: 7, "e1") { IncompletePartitions = 0 };
+    private static readonly MemberFacts New = new("", "", "", HighestClusterVersion: 7) { Reported = Well };
+    private static readonly MemberFacts Held = New with { HighestClusterVersion = 6 };
     private static readonly MemberFacts Old =
-        Held with { Reported = new NodeFacts(new Version(0, 9, 0), ReleaseClusterVersion: 5, "e1") };
+        Held with { Reported = new NodeFacts(new Version(0, 9, 0), ReleaseClusterVersion: 6, "e1") };
 
     [Fact]
     public void Any_problem_on_one_node_means_that_no_node_may_be_stopped()
@@ -30,30 +30,30 @@ public sealed class UpgradeVerdictSpec
         Assert.All(troubles, trouble =>
         {
             MemberFacts[] members = [New, New, New with { Reported = trouble.Reported }];
-            Assert.Equal(trouble.Kind, Assert.Single(Of(6, members).Obstacles).Kind);
-            Assert.StartsWith("stop no node", Of(6, members).Next, StringComparison.Ordinal);
-            Assert.Equal(trouble.Kind == "damage", Of(6, members, acceptsRisk: true).IsReady);
+            Assert.Equal(trouble.Kind, Assert.Single(Of(7, members).Obstacles).Kind);
+            Assert.StartsWith("stop no node", Of(7, members).Next, StringComparison.Ordinal);
+            Assert.Equal(trouble.Kind == "damage", Of(7, members, acceptsRisk: true).IsReady);
         });
     }
 
     [Fact]
     public void The_verdict_names_the_next_node_and_warns_about_rollback_before_the_last()
     {
-        Assert.Equal("stop node 1, update it, start it, and check again.", Of(5, [Old, Old, Old]).Next);
-        Assert.Equal("stop node 3, update it, start it, and check again.", Of(5, [Held, New, Old]).Next);
+        Assert.Equal("stop node 1, update it, start it, and check again.", Of(6, [Old, Old, Old]).Next);
+        Assert.Equal("stop node 3, update it, start it, and check again.", Of(6, [Held, New, Old]).Next);
         Assert.EndsWith(
-            "unless you start it with kv-store.node.max-level = 5.", Of(5, [New, New, Old]).Next, StringComparison.Ordinal);
-        Assert.StartsWith("to finish, restart node 3 without", Of(5, [New, New, Held]).Next, StringComparison.Ordinal);
-        Assert.StartsWith("nothing.", Of(6, [New, New, New]).Next, StringComparison.Ordinal);
+            "unless you start it with kv-store.node.max-level = 6.", Of(6, [New, New, Old]).Next, StringComparison.Ordinal);
+        Assert.StartsWith("to finish, restart node 3 without", Of(6, [New, New, Held]).Next, StringComparison.Ordinal);
+        Assert.StartsWith("nothing.", Of(7, [New, New, New]).Next, StringComparison.Ordinal);
     }
 
     [Fact]
     public void Rollback_is_possible_while_a_node_keeps_the_cluster_version_down()
     {
         Assert.All([Old, Held, New with { Reported = null, Silence = "is away" }], last =>
-            Assert.True(Of(5, [New, New, last]).CanRollBack));
-        Assert.True(Of(5, [New, New, New]) is { CanRollBack: false, Obstacles: [{ Kind: "level" }] });
-        Assert.True(Of(6, [New, New, New]) is { CanRollBack: false, IsReady: true });
+            Assert.True(Of(6, [New, New, last]).CanRollBack));
+        Assert.True(Of(6, [New, New, New]) is { CanRollBack: false, Obstacles: [{ Kind: "level" }] });
+        Assert.True(Of(7, [New, New, New]) is { CanRollBack: false, IsReady: true });
     }
 
     [Theory]
@@ -61,11 +61,12 @@ public sealed class UpgradeVerdictSpec
     [InlineData(2)]
     [InlineData(3)]
     [InlineData(4)]
-    public void A_rolling_upgrade_starts_from_cluster_version_5(int clusterVersion)
+    [InlineData(5)]
+    public void A_rolling_upgrade_starts_from_cluster_version_6(int clusterVersion)
     {
-        var waiting = New with { Reported = Well with { IsReady = false } };
+        var waiting = New with { Reported = Well with { IsReady = clusterVersion >= 5 } };
         var verdict = Of(clusterVersion, [waiting, Old with { HighestClusterVersion = clusterVersion }, Old], acceptsRisk: true);
-        Assert.Contains("starts from version 5", Assert.Single(verdict.Obstacles).Message, StringComparison.Ordinal);
+        Assert.Contains("starts from version 6", Assert.Single(verdict.Obstacles).Message, StringComparison.Ordinal);
         Assert.StartsWith("restart node 2 on its current release without", verdict.Next, StringComparison.Ordinal);
         Assert.True(verdict.CanRollBack);
     }
@@ -73,10 +74,11 @@ public sealed class UpgradeVerdictSpec
     [Theory]
     [InlineData(3, "0.3.0")]
     [InlineData(4, "0.4.0")]
+    [InlineData(5, "0.5.0")]
     public void The_oldest_node_must_first_be_upgraded_to_its_next_release(int clusterVersion, string release)
     {
-        MemberFacts[] members = [Old, Supporting(4), Supporting(clusterVersion)];
-        var oldest = clusterVersion == 4 ? 2 : 3;
+        MemberFacts[] members = [Old, Supporting(5), Supporting(clusterVersion)];
+        var oldest = clusterVersion == 5 ? 2 : 3;
         Assert.StartsWith(
             $"upgrade node {oldest} to release {release}", Of(clusterVersion, members).Next, StringComparison.Ordinal);
 
@@ -87,17 +89,17 @@ public sealed class UpgradeVerdictSpec
     [Fact]
     public void Skipped_checks_are_reported()
     {
-        Assert.Contains("release of 3 does not say", Assert.Single(Of(5, [New, New, Old]).Warnings), StringComparison.Ordinal);
+        Assert.Contains("release of 3 does not say", Assert.Single(Of(6, [New, New, Old]).Warnings), StringComparison.Ordinal);
         Assert.StartsWith(
-            "check the other nodes", Of(6, [New, New with { Reported = null }, New with { Reported = null }]).Next,
+            "check the other nodes", Of(7, [New, New with { Reported = null }, New with { Reported = null }]).Next,
             StringComparison.Ordinal);
     }
 
     [Fact]
     public void Two_nodes_are_ready_only_if_the_risk_is_accepted()
     {
-        Assert.Equal("quorum", Assert.Single(Of(6, [New, New]).Obstacles).Kind);
-        Assert.True(Of(6, [New, New], acceptsRisk: true) is { IsReady: true, Warnings.Count: 1 });
+        Assert.Equal("quorum", Assert.Single(Of(7, [New, New]).Obstacles).Kind);
+        Assert.True(Of(7, [New, New], acceptsRisk: true) is { IsReady: true, Warnings.Count: 1 });
     }
 
     [Theory]
@@ -126,7 +128,7 @@ public sealed class UpgradeVerdictSpec
     [InlineData(2, true)]
     [InlineData(3, false)]
     public void Stopping_a_node_is_a_risk_with_two_sites(int sites, bool isRisk) => Assert.Equal(
-        isRisk, UpgradeBlocker.AllOf(new ClusterFacts(6, [New, New, New], []) { Sites = sites }).Any(blocker => blocker.IsRisk));
+        isRisk, UpgradeBlocker.AllOf(new ClusterFacts(7, [New, New, New], []) { Sites = sites }).Any(blocker => blocker.IsRisk));
 
     private static UpgradeVerdict Of(int clusterVersion, MemberFacts[] members, bool acceptsRisk = false) => new(
         new ClusterFacts(

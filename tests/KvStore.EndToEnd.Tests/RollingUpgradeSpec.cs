@@ -79,7 +79,7 @@ public sealed class RollingUpgradeSpec(ITestOutputHelper output) : IAsyncLifetim
         await Waiting.Until(async () => await Ask(1, "SET", "k", "before") == "+OK", "the earlier release has stored a key");
         var (exitCode, report) = await Check(through: 1, seconds: 0);
         Assert.Equal(1, exitCode);
-        Assert.Contains("a rolling upgrade starts from version 5", $"{report}", StringComparison.Ordinal);
+        Assert.Contains("a rolling upgrade starts from version 6", $"{report}", StringComparison.Ordinal);
 
         await Install(1, NodeBuild.Today);
         await Waiting.Until(

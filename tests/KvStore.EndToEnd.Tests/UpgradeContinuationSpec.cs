@@ -5,8 +5,8 @@ using KvStore.Releases;
 namespace KvStore.EndToEnd;
 
 /// <summary>
-/// Checks that current nodes continue what an earlier release had begun: a continuous backup, the import of a journal, a projection
-/// and the eviction from a cache. The steps share one test, because starting the cluster is expensive.
+/// Checks that current nodes continue what an earlier release had begun: a continuous backup, the import of a journal, a
+/// projection and the eviction from a cache. The steps share one test, because starting the cluster is expensive.
 /// </summary>
 [Trait("Part", "upgrades")]
 public sealed class UpgradeContinuationSpec : IAsyncLifetime

@@ -82,11 +82,11 @@ internal sealed record UpgradeBlocker(string Kind, string Message)
             };
         if (cluster.IsRising)
             yield return new("level", "all nodes support a higher cluster version, and it is about to be raised. Wait.");
-        else if (cluster.Level < ClusterVersion.Lowest)
+        else if (cluster.Level < ClusterVersion.Previous)
             yield return new(
                 "level",
-                $"the cluster version is {cluster.Level}, and a rolling upgrade starts from version {ClusterVersion.Lowest}. "
-                + "First bring all nodes to release 0.4.0, one release at a time, without kv-store.node.max-level.");
+                $"the cluster version is {cluster.Level}, and a rolling upgrade starts from version {ClusterVersion.Previous}. "
+                + "First bring all nodes to release 0.5.0, one release at a time, without kv-store.node.max-level.");
     }
 
     private static IEnumerable<UpgradeBlocker> OfBuckets(ClusterFacts cluster) =>

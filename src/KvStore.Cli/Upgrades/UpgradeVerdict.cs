@@ -68,13 +68,17 @@ internal sealed class UpgradeVerdict
     public bool IsBehind(MemberFacts member) =>
         member.Reported is { } reported && (reported.Release, reported.ReleaseClusterVersion).CompareTo(_newest) < 0;
 
-    /// <summary>Release 0.4.0 serves no requests below version 4, so an older node must run 0.3.0 first.</summary>
-    private static string ReleaseAfter(MemberFacts member) =>
-        member.HighestClusterVersion < ClusterVersion.V4 ? "0.3.0" : "0.4.0";
+    /// <summary>Each release can be rolled out only on the one before it.</summary>
+    private static string ReleaseAfter(MemberFacts member) => member.HighestClusterVersion switch
+    {
+        < ClusterVersion.V4 => "0.3.0",
+        ClusterVersion.V4 => "0.4.0",
+        _ => "0.5.0",
+    };
 
     /// <summary>Returns the member that is furthest below the version from which a rolling upgrade starts, or null.</summary>
     private MemberFacts? LowestMemberBelowStart() => Cluster.Members
-        .Where(member => member.HighestClusterVersion < ClusterVersion.Lowest)
+        .Where(member => member.HighestClusterVersion < ClusterVersion.Previous)
         .MinBy(member => member.HighestClusterVersion);
 
     private IEnumerable<string> Unchecked()

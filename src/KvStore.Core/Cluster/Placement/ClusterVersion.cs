@@ -42,6 +42,9 @@ internal static class ClusterVersion
     /// <summary>The lowest version at which this release serves requests (<see cref="VersionGate"/>).</summary>
     public const int Lowest = V5;
 
+    /// <summary>The version of the previous release, from which a rolling upgrade starts.</summary>
+    public const int Previous = V6;
+
     /// <summary>
     /// The highest version that this release supports. It rises with the first format or message that the previous release cannot
     /// handle. Code that uses such a feature must check <see cref="Ring.Level"/> first.
