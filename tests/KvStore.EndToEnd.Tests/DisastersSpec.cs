@@ -80,7 +80,7 @@ public sealed partial class DisastersSpec : IDisposable
             await Change(cluster, "join");
 
             Assert.Equal("1", await cluster.Redis(1, "DEL", "k0"));
-            await Kv(cluster, "restore", _backup, "--bucket", "default", "--yes");
+            await Kv(cluster, "restore", _backup, "--bucket", "default", "--yes", "--accept-risk");
             await data.Check(0, 2 * Records);
         }
         await using var fresh = await RealCluster.Up(1, Ports);
