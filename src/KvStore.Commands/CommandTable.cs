@@ -30,7 +30,7 @@ internal static class CommandTable
             BitmapCommands.All, HyperLogLogCommands.All, GeoCommands.All,
             HashCommands.All, ListCommands.All, SetCommands.All, SortedSetCommands.All, MemberPages.All, SubstringCommands.All,
             FieldExpiryCommands.All,
-            BlockingPop.All,
+            BlockingPop.All, SeenPop.All,
             AnyTypeCommands.All,
             StreamCommands.All, ArrayCommands.All,
             RestrictedCommand.All,

@@ -1,6 +1,7 @@
 using System.Text;
 using KvStore.Commands.Calls;
 using KvStore.Commands.Expiries;
+using KvStore.Commands.Objects;
 using KvStore.Commands.Streams;
 using KvStore.Commands.Strings;
 using KvStore.Commands.Transactions;
@@ -64,6 +65,7 @@ internal static class RuleCheck
         "KV.HNEXTTTL" => ["HPTTL"],
         StreamRead.LastIdCommand => ["XREAD"],
         ListMove.Condition => ["LINDEX"],
+        SeenPop.Next or SeenPop.Condition => ["LRANGE", "ZRANGE"],
         ReadMark.Name => ["EXISTS"],
         RenewIf.Name => ["PEXPIRE"],
         // In this form, the caller supplies the function's source.

@@ -57,6 +57,10 @@ internal sealed class BlockingPop
 
     public ObjectType Type => Invocation.Name[1] == 'Z' ? ObjectType.SortedSet : ObjectType.List;
 
+    /// <summary>The end from which it takes, unless it moves: LEFT, RIGHT, MIN or MAX.</summary>
+    public ReadOnlyMemory<byte> End =>
+        HasCount(Invocation.Name) ? Invocation.Arguments[2 + Sources.Count] : EndOf(Invocation.Name);
+
     public bool Moves => IsMove(Invocation.Name);
 
     /// <summary>Returns the same command with only some of its sources.</summary>

@@ -1,5 +1,6 @@
 using KvStore.Commands.Codecs;
 using KvStore.Commands.Copies;
+using KvStore.Commands.Objects;
 using KvStore.Core.Identity;
 
 namespace KvStore.Commands.Transactions;
@@ -74,7 +75,7 @@ internal sealed record Transaction : MultiKeyCommand
             // A committed move has pushed its element, so it succeeds even if there is nothing left to pop.
             if (invocation.Name == ListMove.Condition && reply != Reply.Ok)
                 return at.IsCommitted && reply == Reply.None ? new Reply.List([.. _steps.Select(_ => Reply.None)]) : reply;
-            if (command is PatchKey && reply != Reply.Ok) return reply;
+            if ((command is PatchKey || invocation.Name == SeenPop.Condition) && reply != Reply.Ok) return reply;
             // MULTI refuses an oversized value when it is queued. The .NET client does not know the nodes' limit.
             if (!at.IsCommitted && reply is Reply.Error && invocation is { Name: "SET", Arguments.Count: > 1 }
                 && invocation.Arguments[1].Length > at.MaxValueBytes)

@@ -78,6 +78,25 @@ public sealed class KeyPrioritySpec
     });
 
     [Fact]
+    public void A_later_key_is_served_although_its_next_element_keeps_changing() => Run(async (world, cluster) =>
+    {
+        var worker = await cluster.Connect(1);
+        await worker.Expect("LPUSH low job", ":1");
+        var isServed = false;
+        var producers = Task.WhenAll(Enumerable.Range(0, 6).Select(async number =>
+        {
+            var producer = await cluster.Connect(number % 3);
+            while (!isServed) await producer.Ask("LPUSH low job");
+        }));
+        await world.Delay(Second / 20);
+
+        for (var pops = 0; pops < 3; pops++) await worker.Expect("BLPOP high low 0", "*[$low $job]");
+
+        isServed = true;
+        await producers;
+    });
+
+    [Fact]
     public void An_earlier_key_is_left_to_the_client_that_has_waited_longer_for_it() => Run(async (world, cluster) =>
     {
         var producer = await cluster.Connect(0);

@@ -5,6 +5,7 @@ using KvStore.Commands.Transactions;
 using KvStore.Core.Announcements;
 using KvStore.Core.Buckets;
 using KvStore.Core.Identity;
+using KvStore.Core.Placement;
 using KvStore.Listeners.Keys;
 using KvStore.Listeners.Resp.Commands;
 using KvStore.Listeners.Runtime;
@@ -62,6 +63,7 @@ internal sealed class BlockingCommands(KeyAccess keys)
         {
             Clients = _clients,
             MovesInTransaction = isTransaction,
+            MayPopSeen = keys.Spaces.Ring.Level >= ClusterVersion.V7,
             RunAtomically = form => runner.Run(
                 bucket, CommandTable.Find(form.Name)!.Parse(new Arguments(form)), form, origin, CancellationToken.None),
         };

@@ -1,6 +1,5 @@
 using KvStore.Commands;
 using KvStore.Commands.Objects;
-using KvStore.Commands.Transactions;
 using KvStore.Core.Announcements;
 using KvStore.Core.Buckets;
 using KvStore.Core.Identity;
@@ -12,12 +11,14 @@ namespace KvStore.Listeners.Resp.Blocking;
 /// <summary>
 /// The looks of a <see cref="BlockingPop"/>. Keys that are not colocated are tried one by one, in order. It leaves the elements
 /// to the commands before it in the <see cref="WaitLines"/>.
-/// <para>Invariant: it takes from a key only if, at one moment, that key had the element and no earlier key had one for it.
-/// Keys that are unavailable do not count.</para>
+/// <para>Invariant: it takes an element only if each earlier key has had none for it since that element was added. Keys that
+/// are unavailable do not count.</para>
 /// </summary>
 internal sealed class PopWait(KeyValueGateway gateway, RespRequest request, BucketDefinition bucket, BlockingPop pop)
     : KeyWait(gateway, request, bucket, TargetsOf(bucket.Name, pop.Sources, _ => pop.Type.Name(), WaitKind.Pop))
 {
+    private const int MaxSeenPops = 3;
+
     private static readonly Problem ChangedMeanwhile =
         new("TRYAGAIN", "the type of a key has changed during the move; nothing was changed, try again");
 
@@ -28,6 +29,9 @@ internal sealed class PopWait(KeyValueGateway gateway, RespRequest request, Buck
 
     /// <summary>Whether it is a move that needs a transaction.</summary>
     public bool MovesInTransaction { get; init; }
+
+    /// <summary>Whether all leaders know a <see cref="SeenPop"/>.</summary>
+    public required bool MayPopSeen { get; init; }
 
     /// <summary>Runs a form of the command atomically, wherever its keys are.</summary>
     public required Func<Invocation, Task<Outcome<Reply>>> RunAtomically { get; init; }
@@ -113,52 +117,39 @@ internal sealed class PopWait(KeyValueGateway gateway, RespRequest request, Buck
     }
 
     /// <summary>
-    /// Reads the key's mark before it looks at the earlier keys, and pops only if the mark is unchanged. A transaction on all of
-    /// them costs more, so it is needed only after a conflict.
+    /// Notes the key's next elements before it looks at the earlier keys, and then takes only those. A transaction on all keys
+    /// costs far more, so it is the last resort, for a key whose next elements keep changing.
     /// </summary>
     private async Task<Outcome<Reply>> PopAfterEarlierKeys(int index)
     {
-        var marked = await Run(index, ReadMark.Of(pop.Sources[index]), onlyReads: true);
-        if (MarkIn(marked, index) is not { } source) return marked;
-        if (!source.Exists) return Nothing;
-
-        var earlier = await ReadMarks(Enumerable.Range(0, index));
-        var filled = earlier.Where(key => key.Mark.Exists).Select(key => key.Index).ToList();
-        foreach (var other in filled)
+        for (var attempts = 1; ; attempts++)
         {
-            var outcome = MustTakeNothing ? Nothing : await LookFirstAt(other);
-            if (!IsNothing(outcome) && !MayRetry(outcome)) return outcome;
+            var next = await Run(index, MayPopSeen ? SeenPop.ReadOf(pop, index) : pop.LengthOf(index), onlyReads: true);
+            if (!next.TryGet(out var seen, out _) || seen is Reply.Error) return next;
+            if (seen is Reply.Nothing or Reply.Integer { Value: 0 }) return Nothing;
+
+            var earlier = await Task.WhenAll(
+                Enumerable.Range(0, index).Select(other => Run(other, pop.LengthOf(other), onlyReads: true)));
+            foreach (var other in Enumerable.Range(0, index).Where(other => LengthIn(earlier[other]) > 0))
+            {
+                var outcome = MustTakeNothing ? Nothing : await LookFirstAt(other);
+                if (!IsNothing(outcome) && !MayRetry(outcome)) return outcome;
+            }
+
+            if (MustTakeNothing) return Nothing;
+            if (seen is not Reply.Bytes hashes || attempts > MaxSeenPops)
+            {
+                var sources = Enumerable.Range(0, index).Where(other => LengthIn(earlier[other]) is not null && HasTurn(other));
+                return await RunAtomically(pop.OfSources([.. sources, index]));
+            }
+
+            var popped = await Run(index, SeenPop.Of(pop, index, hashes.Value), onlyReads: false);
+            if (popped.TryGet(out var replies, out _) && replies is Reply.List { Items: [_, var own] }) return own;
+            if (!IsNothing(popped)) return popped;
         }
-
-        // Only a second read shows that several looks have seen the same moment.
-        var isOneRead = earlier.Count <= 1 && filled.Count == 0;
-        var areUnchanged = isOneRead || earlier.SequenceEqual(await ReadMarks(earlier.Select(key => key.Index)));
-        if (areUnchanged && await PopIfUnchanged(index, source) is { } popped) return popped;
-        if (MustTakeNothing) return Nothing;
-        return await RunAtomically(pop.OfSources([.. earlier.Select(key => key.Index).Where(HasTurn), index]));
     }
 
-    /// <summary>Returns null if the key has changed.</summary>
-    private async Task<Outcome<Reply>?> PopIfUnchanged(int index, WatchedKey source)
-    {
-        if (MustTakeNothing) return Nothing;
-        var outcome = await Run(index, Transaction.Of([source], [pop.OfSources(index)]), onlyReads: false);
-        if (IsNothing(outcome)) return null;
-        return outcome.TryGet(out var reply, out _) && reply is Reply.List { Items: [var own] } ? own : outcome;
-    }
-
-    /// <summary>Leaves out the keys that are unavailable.</summary>
-    private async Task<List<(int Index, WatchedKey Mark)>> ReadMarks(IEnumerable<int> indexes)
-    {
-        var reads = indexes.Select(index => (index, Run(index, ReadMark.Of(pop.Sources[index]), onlyReads: true))).ToList();
-        var marks = new List<(int, WatchedKey)>();
-        foreach (var (index, read) in reads)
-        {
-            if (MarkIn(await read, index) is { } mark) marks.Add((index, mark));
-        }
-        return marks;
-    }
-
-    private WatchedKey? MarkIn(Outcome<Reply> read, int index) =>
-        read.TryGet(out var reply, out _) && reply is Reply.List ? ReadMark.Watch(pop.Sources[index], reply) : null;
+    /// <summary>Returns null if the key is unavailable, or has another type.</summary>
+    private static long? LengthIn(Outcome<Reply> read) =>
+        read.TryGet(out var reply, out _) ? (reply as Reply.Integer)?.Value : null;
 }
