@@ -80,6 +80,29 @@ public sealed class LargeObjectSpec
     }
 
     [Fact]
+    public void A_fill_does_not_repeat_the_long_fetch_of_an_object_that_is_newer_than_its_sources()
+    {
+        var (_, source, receiver) = new TestReplicaSet();
+        receiver.Merge(source.Run(HSet(Fields(0, 2000), "1")));
+        receiver.Run(HSet("newer", "2"));
+        var expected = receiver.Shown;
+        receiver.FetchSteps = 0;
+        Fill();
+        var fetch = receiver.Effects.OfType<ReplicaEffect.Fetch>().Single().Cells;
+        for (var i = 0; i < 2; i++) receiver.Step(_ => receiver.Replica.OnFetchSlow(fetch, receiver.Now, receiver.Effects));
+        receiver.FetchSteps = int.MaxValue;
+        receiver.Step(_ => receiver.Drive(fetch));
+
+        Fill();
+
+        Assert.Empty(receiver.Effects.OfType<ReplicaEffect.Fetch>());
+        Assert.Equal((Refusal.None, expected), (receiver.Refusal, receiver.Shown));
+
+        void Fill() => receiver.Step(call => receiver.Replica.OnStreamed(
+            call, TestReplica.Epoch, Nodes.SomeKey, source.State, source.State.Context, receiver.Now, receiver.Effects));
+    }
+
+    [Fact]
     public void A_fallback_copies_no_more_than_its_limit_to_store_one_field()
     {
         var (primaries, a, _) = new TestReplicaSet();

@@ -22,6 +22,8 @@ public sealed class FillExchangeSpec
     private static readonly SiblingSet Stale = SiblingSet.Empty.Update(VersionVector.Empty, Sibling.OfValue(Write, new byte[1]));
     private static readonly SeenClaim Claim = new(VersionVector.Of(Write), VersionVector.Empty);
 
+    private static readonly ExchangeMessage NoSums = new ExchangeMessage.Sums(Level: 0, Parents: [0], new ulong[HashTree.Fanout]);
+
     private ExchangeEnd? _outcome;
 
     [Theory]
@@ -104,6 +106,29 @@ public sealed class FillExchangeSpec
         Assert.DoesNotContain(steps, step => step is ExchangeMessage.Push);
     }
 
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void After_a_failed_push_only_the_initiator_raises_its_watermarks_unless_it_is_a_new_primary(bool isNew)
+    {
+        var host = HostWithOneKey(isNew);
+        var exchanges = ExchangesOf(host);
+        exchanges.Begin(new(RecordingReplicaHost.OnlyPartition, Peer, Session: 1));
+        Answer(exchanges, host, new ExchangeMessage.Opened(Depth: 1, Root: 0, Claim));
+        Answer(exchanges, host, NoSums);
+        host.LastTimer.Action();
+        Answer(exchanges, host, NoSums);
+        Answer(exchanges, host, new ExchangeMessage.Listed([], Missing: [0], Through: null));
+        host.Calls.Dequeue()(new ReplicaEffect.Answered(CallId.None, ReadReply.Found(Stale, provisional: true)));
+
+        Answer(exchanges, host, new ExchangeMessage.Failed());
+        Answer(exchanges, host, new ExchangeMessage.Pulled([], Rest: []));
+
+        Assert.Equal(!isNew, host.Replica.Meta.Watermarks.Covers(Write));
+        Assert.IsNotType<ExchangeMessage.Complete>(LastSent(host));
+        Assert.Equal(ExchangeEnd.Failed, Assert.Single(host.Published.OfType<ReplicaExchanges.Ended>()).Outcome);
+    }
+
     [Fact]
     public void A_fill_does_not_begin_without_a_link_and_ends_when_its_link_closes()
     {
@@ -145,23 +170,30 @@ public sealed class FillExchangeSpec
 
     private static ExchangeMessage LastSent(RecordingReplicaHost host) => ((ReplicaProtocol.ExchangeStep)host.Sent[^1]).Step;
 
-    /// <summary>The replica has one key, which its source has reaped.</summary>
-    private RecordingReplicaHost FillUntilTheRemoval()
+    private static void Answer(ReplicaExchanges exchanges, RecordingReplicaHost host, ExchangeMessage reply) =>
+        exchanges.OnStep(StepOf(reply with { Step = LastSent(host).Step }));
+
+    private static RecordingReplicaHost HostWithOneKey(bool isNew)
     {
         var host = new RecordingReplicaHost(ReplicaMeta.ToBeFilled with { Origins = VersionVector.Of(Own) })
         {
-            IsUnfilled = true, Leaves = [new KeyHash(Reaped, Stale.Hash)], Pace = new BackgroundPace(new PaceClock()),
+            IsUnfilled = isNew, Leaves = [new KeyHash(Reaped, Stale.Hash)], Pace = new BackgroundPace(new PaceClock()),
             OtherPrimaries = [Peer],
         };
         host.Replica.Tree.Update(Token.Of(Reaped), before: 0, Stale.Hash);
+        return host;
+    }
+
+    /// <summary>The replica has one key, which its source has reaped.</summary>
+    private RecordingReplicaHost FillUntilTheRemoval()
+    {
+        var host = HostWithOneKey(isNew: true);
         var exchanges = ExchangesOf(host);
         exchanges.BeginFill(Peer, outcome => _outcome = outcome);
-        Answer(new ExchangeMessage.Opened(Depth: 1, Root: 0, Claim));
-        Answer(new ExchangeMessage.Sums(Level: 0, Parents: [0], new ulong[HashTree.Fanout]));
-        Answer(new ExchangeMessage.Listed([], Missing: [0], Through: null));
-        Answer(new ExchangeMessage.Pulled([], Rest: []));
+        Answer(exchanges, host, new ExchangeMessage.Opened(Depth: 1, Root: 0, Claim));
+        Answer(exchanges, host, NoSums);
+        Answer(exchanges, host, new ExchangeMessage.Listed([], Missing: [0], Through: null));
+        Answer(exchanges, host, new ExchangeMessage.Pulled([], Rest: []));
         return host;
-
-        void Answer(ExchangeMessage reply) => exchanges.OnStep(StepOf(reply with { Step = LastSent(host).Step }));
     }
 }

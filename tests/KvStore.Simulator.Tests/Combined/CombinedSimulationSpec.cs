@@ -14,6 +14,11 @@ public sealed class CombinedSimulationSpec
     [InlineData(4)]
     public void Features_survive_faults_together_and_leave_only_live_data(ulong seed) => Check(seed);
 
+    [Fact]
+    [Trait("Run", "Release")]
+    public void A_ring_changes_while_a_disk_is_full() =>
+        Check(Enumerable.Range(1, 10_000).Select(seed => (ulong)seed).First(seed => Mix.Of(seed).ChangesRingOnFullDisk));
+
     /// <summary>The other process has not run the earlier tests, so state that outlives a run shows too.</summary>
     [Fact]
     [Trait("Run", "Release")]

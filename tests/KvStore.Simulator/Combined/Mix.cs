@@ -22,6 +22,15 @@ internal sealed record Mix(int Nodes, bool HasSites, bool IsAutomatic, Feature[]
     /// <summary>Whether the cluster can have more nodes than a key has primaries.</summary>
     public bool HasFallbacks => Nodes > 3 || Faults.Contains(FaultKind.RingChange) || Faults.Contains(FaultKind.LostDisk);
 
+    /// <summary>Whether a disk may stay full through a ring change.</summary>
+    public bool ChangesRingOnFullDisk => Faults.Contains(FaultKind.FullDisk) && Faults.Contains(FaultKind.RingChange);
+
+    /// <summary>
+    /// The writes that are in flight when a disk fills can use up the smaller reserve, so that its node must wait for space. The
+    /// larger one also has room for the fences of a ring change.
+    /// </summary>
+    public int ReserveBytes => ChangesRingOnFullDisk ? 1 << 20 : 128 << 10;
+
     /// <summary>The features of the cluster as a whole, which every request uses.</summary>
     public IEnumerable<string> ClusterFeatures
     {

@@ -121,7 +121,7 @@ internal sealed class Testbed
 
     /// <summary>A restored cluster has the same secret, so that alone does not make it refuse the original's contexts.</summary>
     private static string SettingsOf(Mix mix) => $"""
-        kv-store.storage.reserve-bytes = 128 KiB
+        kv-store.storage.reserve-bytes = {mix.ReserveBytes} b
         kv-store.cluster.secret = the-secret-of-a-simulated-cluster
         kv-store.cluster.sites = [{(mix.HasSites ? string.Join(", ", SiteCluster.Names) : "")}]
         {(mix.IsAutomatic ? MembershipScenarios.Settings : "")}

@@ -81,7 +81,7 @@ internal sealed class DiskTrouble(Testbed testbed, Supervisor supervisor, FaultP
 
     private async Task UntilRingChanged()
     {
-        if (!testbed.Mix.Faults.Contains(FaultKind.RingChange)) return;
+        if (!testbed.Mix.ChangesRingOnFullDisk) return;
         var deadline = testbed.World.Now + MaxWaitForChange;
         await testbed.Until(() => supervisor.Ring.IsChanging || testbed.World.Now > deadline);
         await testbed.Until(() => !supervisor.Ring.IsChanging || BlocksChange);
@@ -100,7 +100,9 @@ internal sealed class DiskTrouble(Testbed testbed, Supervisor supervisor, FaultP
         if (!IsStillFull()) return;
         var stored = missed.Count(IsStored);
         if (stored > 0) Violations.Add($"n{node + 1} has spent the reserve of its full disk on {stored} values");
-        testbed.Timeline.Note($"the full disk of n{node + 1} has {Nodes.Files(node).FreeBytes(Data)} bytes left");
+        var left = Nodes.Files(node).FreeBytes(Data);
+        if (testbed.Mix.ChangesRingOnFullDisk && left < testbed.Mix.ReserveBytes / 4)
+            Violations.Add($"n{node + 1} has only {left} bytes of its reserve left");
 
         bool IsStillFull() => Nodes.Node(node) == process && IsFull(node);
 
@@ -113,6 +115,7 @@ internal sealed class DiskTrouble(Testbed testbed, Supervisor supervisor, FaultP
     /// </summary>
     private bool NeedsSpace(int node)
     {
+        if (!testbed.Mix.ChangesRingOnFullDisk) return true;
         if (Nodes.Ring(node) is null || !IsHealed(node) || Nodes.Node(node)!.IncompletePartitions > 0) return true;
         var ring = supervisor.Ring;
         var id = Nodes.Node(node)!.Settings.Id;

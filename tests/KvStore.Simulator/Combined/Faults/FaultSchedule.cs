@@ -55,7 +55,7 @@ internal sealed class FaultSchedule(Testbed testbed, Supervisor supervisor, Faul
     /// <summary>In most seeds with a full disk, the change begins while it is full.</summary>
     private async Task ChangeRing(RingTrouble ring, DiskTrouble disks)
     {
-        var awaitsFullDisk = testbed.Mix.Faults.Contains(FaultKind.FullDisk) && testbed.World.Random.Chance(0.75);
+        var awaitsFullDisk = testbed.Mix.ChangesRingOnFullDisk && testbed.World.Random.Chance(0.75);
         if (awaitsFullDisk) await testbed.Until(() => disks.HasFilled);
         await ring.Change();
     }
