@@ -76,7 +76,7 @@ internal sealed class DiskSpace(StoreContext context)
         return true;
     }
 
-    /// <summary>Creates the reserve if it is missing. A disk without room for it counts as full from the start.</summary>
+    /// <summary>Creates the reserve if it is missing or short. A disk without room for it counts as full.</summary>
     internal void Open()
     {
         try
@@ -142,8 +142,9 @@ internal sealed class DiskSpace(StoreContext context)
 
     private void MakeReserve()
     {
-        if (context.Options.ReserveBytes == 0 || context.Files.Exists(ReservePath))
+        if (context.Options.ReserveBytes == 0 || HasWholeReserve())
             return;
+        DropReserve();
         using IWritableFile file = context.Files.Create(ReservePath);
         try
         {
@@ -154,6 +155,15 @@ internal sealed class DiskSpace(StoreContext context)
             DropReserve();
             throw;
         }
+    }
+
+    /// <summary>The file is never synced, so a power failure can leave it empty.</summary>
+    private bool HasWholeReserve()
+    {
+        if (!context.Files.Exists(ReservePath))
+            return false;
+        using IRandomAccessFile file = context.Files.OpenRead(ReservePath);
+        return file.Length >= context.Options.ReserveBytes;
     }
 
     private void DropReserve()

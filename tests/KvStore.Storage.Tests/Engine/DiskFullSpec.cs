@@ -69,6 +69,16 @@ public class DiskFullSpec
     }
 
     [Fact]
+    public void A_reserve_that_a_power_failure_has_left_empty_is_made_again()
+    {
+        var files = new MemoryFileSystem();
+        Open(files, new ManualScheduler(), reserve: 2 << 20).Dispose();
+        files.Put($"{Home}/RESERVE", []);
+        using LsmStore again = Open(files, new ManualScheduler(), reserve: 2 << 20);
+        Assert.Equal(2 << 20, files.LengthOf($"{Home}/RESERVE"));
+    }
+
+    [Fact]
     public void A_store_opens_in_its_reserve_under_a_quota_that_the_free_space_does_not_show()
     {
         var files = new FaultyFileSystem(new MemoryFileSystem());
