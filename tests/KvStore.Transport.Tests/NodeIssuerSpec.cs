@@ -1,3 +1,4 @@
+using System.Net;
 using KvStore.Transport.Tls;
 
 namespace KvStore.Transport.Tests;
@@ -40,6 +41,29 @@ public sealed class NodeIssuerSpec : IDisposable
 
         Assert.NotNull((await Connections(here).OpenConnection(there.Address, "other-link", 1024)).DirectConnection);
         Assert.Equal(PeerKind.Node, await accepted.Task.WaitAsync(TestSystem.Timeout));
+    }
+
+    [Theory]
+    [InlineData("127.0.0.1", null, true)]
+    [InlineData("192.0.2.7", Ours, true)]
+    [InlineData("192.0.2.7", null, false)]
+    public async Task An_application_checks_the_host_name_unless_it_knows_the_issuer(string host, string? listed, bool connects)
+    {
+        _company.Host = IPAddress.Parse(host);
+        await using var server = Start("server", Ours, alsoTrusts: listed);
+        SocketTransport.Of(server.System)!.Tls!.AdmitsApplications = true;
+        await using var application = new TestSystem(settings: $$"""
+            akka.remote.flush-wait-on-shutdown = 50ms
+            akka.remote.dot-netty.tcp {
+              enable-ssl = on
+              ssl.pem.ca = "{{Path.Combine(_folder, "server.ca.pem").Replace('\\', '/')}}"
+            }
+            """);
+
+        var opened = await Connections(application).OpenConnection(server.Address, "link", 1024);
+
+        Assert.Equal(connects, opened.DirectConnection is not null);
+        if (!connects) Assert.Contains("add its issuer", await application.Says("is not for"), StringComparison.Ordinal);
     }
 
     [Fact]

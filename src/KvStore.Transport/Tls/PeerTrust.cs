@@ -43,9 +43,12 @@ internal sealed class PeerTrust(
                 return $"{name} {FaultOf(Presented, chain)}";
             if (isRevoked(Presented)) return $"{name} has been revoked";
         }
-        return errors.HasFlag(SslPolicyErrors.RemoteCertificateNameMismatch) && rules.ChecksNames
-            ? $"{name} is not for {connectedHost}"
-            : null;
+        if (connectedHost is null || !errors.HasFlag(SslPolicyErrors.RemoteCertificateNameMismatch)) return null;
+        if (rules.ChecksNames) return $"{name} is not for {connectedHost}";
+
+        // An application that knows only a shared root would otherwise send its password to any server of the organization.
+        var isIssuerUnknown = rules.IsMutual && Presented is { } peer && !rules.Keys.IsFellowNode(peer);
+        return isIssuerUnknown ? $"{name} is not for {connectedHost}. If it is a node, add its issuer to the CA file" : null;
     }
 
     private string FaultOf(PresentedChain peer, X509Chain? chain)

@@ -27,6 +27,9 @@ internal sealed class TestAuthority : IDisposable
 
     public string Pem => _root.ExportCertificatePem();
 
+    /// <summary>The address for which the certificates in PEM files are issued.</summary>
+    public IPAddress Host { get; set; } = IPAddress.Loopback;
+
     public void Dispose()
     {
         _folder.Delete(recursive: true);
@@ -63,7 +66,7 @@ internal sealed class TestAuthority : IDisposable
     public X509Certificate2 Issue(string name) =>
         Sign($"CN={name}", _root, isAuthority: false, _now.AddDays(30), [ServerUse, ClientUse]);
 
-    /// <summary>Writes NAME.pem, NAME.key and NAME.ca.pem. The root signs the certificate, which is for 127.0.0.1.</summary>
+    /// <summary>Writes NAME.pem, NAME.key and NAME.ca.pem. The root signs the certificate.</summary>
     public void Issue(string folder, string name, int endsInDays = 100, bool isClient = false) =>
         Write(folder, name, _root, endsInDays, isClient ? [ClientUse] : [ServerUse, ClientUse]);
 
@@ -107,7 +110,7 @@ internal sealed class TestAuthority : IDisposable
 
     private void Write(string folder, string name, X509Certificate2 issuer, int endsInDays, string[]? uses)
     {
-        using var signed = Sign($"CN={name}", issuer, isAuthority: false, _now.AddDays(endsInDays), uses, IPAddress.Loopback);
+        using var signed = Sign($"CN={name}", issuer, isAuthority: false, _now.AddDays(endsInDays), uses, Host);
         using var key = signed.GetECDsaPrivateKey()!;
         var path = Path.Combine(folder, name);
         var chain = issuer == _root ? "" : $"\n{issuer.ExportCertificatePem()}";

@@ -1,4 +1,5 @@
 using KvStore.Core.Placement;
+using KvStore.Simulator.Worlds;
 
 namespace KvStore.Simulator.Combined.Faults;
 
@@ -52,7 +53,7 @@ internal sealed class MoveWatch(Testbed testbed, Supervisor supervisor, FaultPer
         return isMemberDown || Excuses.Any(periods.IsActive) || disks.BlocksChange;
     }
 
-    private Exception Failure(string what)
+    private SimulationException Failure(string what)
     {
         var ring = supervisor.Ring;
         var phases = ring.Phases.CountBy(phase => phase).Select(count => $"{count.Value} {count.Key}");
