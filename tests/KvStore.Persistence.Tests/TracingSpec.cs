@@ -47,8 +47,9 @@ public sealed class TracingSpec(SharedCluster cluster) : PluginSpec(cluster.Node
         store.Tell(new SaveSnapshot(new SnapshotMetadata("a", 1, DateTime.UtcNow), "state"));
         await ExpectMsgAsync<SaveSnapshotSuccess>();
 
-        var save = Assert.Single(_spans);
-        Assert.Equal(($"save_snapshot {Bucket}", command.SpanId), (save.DisplayName, save.ParentSpanId));
+        // A save first reads the count of the id's deletes, which fences its duplicates.
+        Assert.Equal([$"read_journal {Bucket}", $"save_snapshot {Bucket}"], _spans.Select(span => span.DisplayName));
+        Assert.All(_spans, span => Assert.Equal(command.SpanId, span.ParentSpanId));
     }
 
     private static ActivityContext NewTrace() =>

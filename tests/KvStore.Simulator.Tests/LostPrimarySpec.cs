@@ -6,6 +6,7 @@ using KvStore.Core.Placement;
 using KvStore.Node.Hints;
 using KvStore.Node.RingOwner;
 using KvStore.Simulator.Machines;
+using KvStore.Simulator.Objects;
 using KvStore.Simulator.Worlds;
 using KvStore.Wire;
 
@@ -55,7 +56,8 @@ public sealed class LostPrimarySpec
             await cluster.CommitStaged(0, ring => ring.IsChanging || ring.Members.All(member => member.Id != lost));
             await cluster.Settled();
             await world.Delay(TimeSpan.FromSeconds(30));
-            (after, copies) = (await Hints(cluster), Running(cluster).Sum(node => cluster.Node(node)!.Keys));
+            after = await Hints(cluster);
+            copies = Running(cluster).Sum(node => StoredObjects.KeysOn(cluster.Node(node)!));
         });
         Assert.InRange(before, 1, Keys);
         Assert.Equal((0L, 3L * Keys), (after, copies));

@@ -3,6 +3,7 @@ using Akka.Actor;
 using KvStore.Core.Calls;
 using KvStore.Core.Identity;
 using KvStore.Node.AntiEntropy;
+using KvStore.Simulator.Objects;
 using KvStore.Simulator.Worlds;
 using KvStore.Wire;
 
@@ -45,8 +46,9 @@ public sealed class RetirementSpec
             {
                 var status = await cluster.Node(node)!.AntiEntropy.Ask<AntiEntropyStatus>(
                     AntiEntropyActor.GetStatus.Instance, Timeout.InfiniteTimeSpan);
-                (reaped, tombstones, kept) =
-                    (reaped + status.Reaped, tombstones + status.Tombstones, kept + cluster.Node(node)!.Keys);
+                reaped += status.Reaped;
+                tombstones += status.Tombstones;
+                kept += StoredObjects.KeysOn(cluster.Node(node)!);
             }
         });
         Assert.Equal((0, 0), (tombstones, kept));

@@ -27,6 +27,8 @@ public sealed class LaterReleaseSpec
         // Every report of this release and of later ones has the figures of the process.
         if (message is ReportProtocol.Reported { Report: { Process: null } report })
             message = new ReportProtocol.Reported(report with { Process = new(1, 1, 1) });
+        // So does every greeting have the tag of a secret.
+        if (message is NodeProtocol.Hello hello) message = hello with { SecretTag = 1 };
         // A release that appends a field also writes the empty fields before it, which this release omits.
         var omitted = new byte[message switch
         {
@@ -36,7 +38,7 @@ public sealed class LaterReleaseSpec
             ClientProtocol.StrongKeyRequest or ReplicaProtocol.ReplicaRefused => 1,
             LeaderProtocol.TermPromised or ClientProtocol.Put => 1,
             LogProtocol.FindOldestReservation { Absent.IsEmpty: true } or LogProtocol.OldestReservation { Silence.Ticks: 0 } => 1,
-            NodeProtocol.Hello or NodeProtocol.Welcome or NodeProtocol.Apply or NodeProtocol.StageChange => 1,
+            NodeProtocol.Welcome or NodeProtocol.Apply or NodeProtocol.StageChange => 1,
             NodeProtocol.HelloRejected => 2,
             ReportProtocol.AskReport { HistoryAfter: null, SlowCommands: 0 } => 2,
             ClientProtocol.Get get => get.KnowsStreams ? 1 : 2,

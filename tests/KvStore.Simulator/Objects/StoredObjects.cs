@@ -34,6 +34,9 @@ internal sealed class StoredObjects : IPageStore
 
     public NodeId Holder => _node.Settings.Id;
 
+    /// <summary>Counts the keys in the node's engine, also those of partitions of which it is not a primary.</summary>
+    public static long KeysOn(KvNode node) => Records(node).Count(record => DataKeys.TryReadState(record.Key, out _, out _));
+
     /// <summary>Returns the keys of all pages in the node's engine (docs/internals/formats/node-data.md).</summary>
     public static byte[][] PagesOf(KvNode node) =>
         [.. Records(node).Select(record => record.Key).Where(key => key is [1, _, _, 0x12, ..])];
