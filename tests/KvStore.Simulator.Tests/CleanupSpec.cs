@@ -4,6 +4,7 @@ using KvStore.Core.Calls;
 using KvStore.Core.Identity;
 using KvStore.Core.Objects;
 using KvStore.Data;
+using KvStore.Simulator.Objects;
 using KvStore.Simulator.Worlds;
 using KvStore.Storage;
 using KvStore.Wire;
@@ -67,5 +68,6 @@ public sealed class CleanupSpec
     }
 
     private static long Held(SimulatedCluster cluster) =>
-        Enumerable.Range(0, cluster.Count).Sum(node => cluster.Node(node)!.Keys);
+        StoredObjects.Serving(cluster).SelectMany(StoredObjects.Records)
+            .Count(record => DataKeys.TryReadState(record.Key, out _, out _));
 }

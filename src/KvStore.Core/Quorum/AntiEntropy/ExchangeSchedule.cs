@@ -150,8 +150,8 @@ internal sealed class ExchangeSchedule
     }
 
     /// <summary>
-    /// Records that an exchange was declined before it compared anything. That costs two messages, so the retry comes sooner than
-    /// after a failure, and at most after the first delay of one.
+    /// Records that a side was not ready for an exchange. Asking again costs two messages, so the retry comes sooner than after a
+    /// failure, and at most after the first delay of one.
     /// </summary>
     public void OnDeclined(ExchangePair pair, TimeSpan now)
     {

@@ -220,7 +220,8 @@ internal sealed class AntiEntropyActor : ReceiveActor, IWithTimers
         if (!ended.WasInitiator) return;
         var differed = ended.Sent + ended.Received > 0;
         var isComplete = ended.Outcome == ExchangeEnd.Complete;
-        var wasDeclined = !differed && ended.Outcome is ExchangeEnd.Busy or ExchangeEnd.TreeIncomplete or ExchangeEnd.StaleEpoch;
+        // A refill ends like this too, each time that it has made the tree grow.
+        var wasDeclined = ended.Outcome is ExchangeEnd.Busy or ExchangeEnd.TreeIncomplete or ExchangeEnd.StaleEpoch;
         if (wasDeclined && _lag.IsLagging(ended.Pair)) _schedule.OnDeclined(ended.Pair, Now);
         else _schedule.OnEnded(ended.Pair, isComplete, Now, NextRandom(), differed);
         _lag.OnEnded(ended.Pair, isComplete);
