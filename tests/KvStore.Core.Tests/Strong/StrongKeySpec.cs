@@ -49,6 +49,30 @@ public sealed class StrongKeySpec
         Assert.Equal((0, next!.Epoch), (_rows.Disk.Rows.Count, _rows.Agenda.SweptAt));
     }
 
+    [Theory]
+    [InlineData(false, false)]
+    [InlineData(false, true)]
+    [InlineData(true, true)]
+    public void Versions_keep_rising_after_the_bucket_is_emptied_or_created_again(bool drops, bool sweeps)
+    {
+        var bucket = LogWorld.Bucket;
+        var create = new BucketChange.Create(bucket.Name, bucket.Policy, bucket.Quorum) { Placement = bucket.Placement };
+        BucketChange[] changes = drops ? [new BucketChange.Drop(bucket.Name), create] : [new BucketChange.Empty(bucket.Name)];
+        var last = _rows.Put("k", 1);
+        Assert.Equal(1UL, last);
+        for (var round = 0; round < 2; round++)
+        {
+            Array.ForEach(changes, Change);
+            if (sweeps) _rows.Run(StrongSweep.Instance);
+            _rows.Wall++;
+            var first = _rows.Put("k", 2);
+            Assert.True(first > last, $"version {first} follows {last}");
+            _rows.Wall++;
+            last = _rows.Put("k", 3);
+            Assert.Equal(first + 1, last);
+        }
+    }
+
     [Fact]
     public void The_size_of_the_rows_includes_strong_keys_until_their_bucket_is_emptied()
     {
@@ -234,6 +258,12 @@ public sealed class StrongKeySpec
         _rows.Run(conditional, attempt);
 
         Assert.Equal(4, Transfer.ReadReply(_rows.Run(new Transfer(0))).Number);
+    }
+
+    private void Change(BucketChange change)
+    {
+        Assert.Null(RingSteps.ChangeBucket(_rows.Ring, change, out var next));
+        _rows.Ring = next!;
     }
 
     private static byte[] NameOf(int number) => Encoding.ASCII.GetBytes($"member-{number:D6}");

@@ -78,6 +78,14 @@ public sealed partial class BucketCatalogue
     /// served.</param>
     public bool Admits(BucketName name, RingEpoch writtenAt) => Find(name) is { } bucket && writtenAt >= bucket.CreatedAt;
 
+    /// <summary>Whether the bucket may have been emptied, or created after another of its name was dropped.</summary>
+    internal bool MayHavePredecessor(BucketDefinition bucket)
+    {
+        if (bucket.CreatedAt.IsNone) return false;
+        var mayHaveEvicted = Dropped.Length == MaxDropped;
+        return mayHaveEvicted || Dropped.Any(gone => gone.Name == bucket.Name);
+    }
+
     /// <summary>
     /// Returns the buckets that a replica last served in <c>servedAt</c> must delete before it serves under this catalogue, or
     /// null if there are none.

@@ -155,9 +155,9 @@ internal abstract class StrongFunction(BucketName bucket, IReadOnlyList<Key> nam
     /// <summary>Returns the answer to a request that an earlier attempt has applied.</summary>
     protected virtual LogAnswer AnswerOf(RecordedReply recorded) => new LogAnswer.Encoded(recorded.Reply);
 
-    /// <summary>Returns the version below which a key's next one must not be.</summary>
+    /// <summary>Returns the version below which a key's next one must not be. Only a write may call it.</summary>
     protected ulong FloorOf(BatchContext batch, in StrongValue value) =>
-        Math.Max(PartitionFloorOf(batch, value), batch.Keys.RestoreFloorOf(bucket));
+        Math.Max(PartitionFloorOf(batch, value), batch.Keys.EnsureFloorOf(bucket));
 
     /// <summary>
     /// Like <see cref="FloorOf"/>, but only for the versions that this partition may have issued. A client reads version 5, and

@@ -30,9 +30,22 @@ internal sealed class StrongKeySet(BatchContext batch)
         return _buckets[^1];
     }
 
-    /// <summary>Returns the floor that a restore has given the versions of a bucket, or 0.</summary>
+    /// <summary>Returns the floor that is stored for the versions of a bucket, or 0.</summary>
     public ulong RestoreFloorOf(BucketName name) =>
         batch.Agenda.HasRestoreFloors && In(name) is { } keys ? keys.RestoreFloor : 0;
+
+    /// <summary>
+    /// Returns the floor for a write to a bucket. The first write after the bucket was emptied or created again sets it as a
+    /// restore does: to the time in microseconds, because no version grows that fast. The earlier keys' versions are unknown, and
+    /// a condition or a fencing token from before must not match a new value.
+    /// </summary>
+    public ulong EnsureFloorOf(BucketName name)
+    {
+        var floor = RestoreFloorOf(name);
+        if (floor > 0 || In(name) is not { MayHavePredecessor: true } keys) return floor;
+        keys.RaiseRestoreFloor((ulong)batch.Time.WallMilliseconds * 1000);
+        return keys.RestoreFloor;
+    }
 
     public void RaiseFloor(ulong version)
     {
@@ -56,6 +69,7 @@ internal sealed class StrongBucketKeys(BucketRows rows, BatchContext batch)
 
     private Dictionary<Key, StrongKey>? _others;
     private ulong? _restoreFloor;
+    private bool? _mayHavePredecessor;
 
     public BucketRows Rows => rows;
 
@@ -63,6 +77,8 @@ internal sealed class StrongBucketKeys(BucketRows rows, BatchContext batch)
 
     public ulong RestoreFloor => _restoreFloor ??=
         batch.Rows.TryGet(rows.RestoreFloor, out var stored) ? RowKeys.ReadNumber(stored.ToArray(), 0) : 0;
+
+    public bool MayHavePredecessor => _mayHavePredecessor ??= batch.Ring.Buckets.MayHavePredecessor(rows.Bucket);
 
     /// <summary>How far the bucket's registers have been imported into this partition.</summary>
     public ImportCursor Imported =>
