@@ -4,6 +4,7 @@ using Akka.Streams.Dsl;
 using KvStore.Client;
 using KvStore.Core.Identity;
 using KvStore.Persistence;
+using KvStore.Persistence.Projections;
 using KvStore.Persistence.Query;
 using KvStore.Persistence.Storage;
 
@@ -89,6 +90,33 @@ public sealed class JournalRestoreSpec : IAsyncLifetime
 
         await Reopen();
         Assert.Equal("saved", await Host.AskDiary(Diary.Read));
+    }
+
+    [Fact]
+    public async Task A_projection_refuses_a_new_journal_and_continues_in_the_restored_one()
+    {
+        await Group.Start();
+        var projection = new KvProjection(
+            Host.System, "count", async (_, keys) => keys.Put("events", await keys.GetAsync<int>("events") + 1), new());
+        await Host.AskDiary("saved");
+        await CatchUp();
+        await Kv("backup saved", 0, "");
+        await StartAfresh(Diary.Read);
+        Assert.Matches("Rebuild it", (await Assert.ThrowsAsync<KvException>(CatchUp)).Message);
+
+        await Kv($"{Selected} --replace", 0, "in place of an unused one");
+        await Reopen();
+        await Host.AskDiary("later");
+        await CatchUp();
+        Assert.Equal(2, await projection.GetAsync<int>("events"));
+
+        async Task CatchUp()
+        {
+            using var tooLong = new CancellationTokenSource(HangGuard.Timeout);
+            var runner = projection.NewRunner();
+            do await runner.Step(tooLong.Token);
+            while ((await projection.GetStatusAsync(tooLong.Token)).Lag > 0);
+        }
     }
 
     private async Task StartAfresh(string command)

@@ -136,6 +136,33 @@ public sealed class ProjectionSpec(SharedCluster shared) : PluginSpec(shared.Nod
         Assert.Equal((0, 0, 0), await State(projection));
     }
 
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    [Trait("Run", "Release")]
+    public async Task An_emptied_journal_stays_refused_when_it_has_grown_past_the_offset(bool isOfRelease05)
+    {
+        await Write("a", 1, 1, 2);
+        var projection = Projection(Count);
+        await CatchUp(projection);
+        if (isOfRelease05)
+        {
+            await Cluster.Client.Bucket<byte[]>(projection.Bucket).SetAsync(
+                "$projection/position", """{"Tag":null,"Offset":2,"Rebuilds":0,"IsClearing":false,"NewKeys":[]}"""u8.ToArray());
+            await CatchUp(projection);
+        }
+        var old = await projection.Journal.Open();
+        (await projection.Journal.Client.EmptyBucketAsync(projection.Journal.Bucket)).EnsureDone();
+        projection.Journal.Forget(old);
+        await Write("b", 1, 10, 20, 40);
+
+        Assert.Matches("Rebuild it", (await Assert.ThrowsAsync<KvException>(() => CatchUp(projection))).Message);
+        Assert.Equal(3, await projection.GetAsync<int>("total"));
+        await projection.RebuildAsync();
+        await CatchUp(projection);
+        Assert.Equal((3, 0, 70), await State(projection));
+    }
+
     [Fact]
     [Trait("Run", "Release")]
     public async Task Invalid_options_and_a_bucket_that_is_not_strong_are_refused()

@@ -1,3 +1,5 @@
+using KvStore.Persistence.Storage;
+
 namespace KvStore.Persistence.Projections;
 
 /// <summary>A projection's stored progress. Each commit replaces it. The names of the properties are stored, as JSON.</summary>
@@ -5,6 +7,9 @@ namespace KvStore.Persistence.Projections;
 /// <param name="Offset">The offset of the last handled event.</param>
 internal sealed record ProjectionPosition(string? Tag, long Offset)
 {
+    /// <summary>The journal that the offset belongs to; null before the first commit, and in a position of 0.5.0.</summary>
+    public JournalIdentity? Journal { get; init; }
+
     /// <summary>Distinguishes the same offset before and after a rebuild.</summary>
     public int Rebuilds { get; init; }
 

@@ -4,6 +4,7 @@ using Akka.Persistence.Query;
 using KvStore.Client;
 using KvStore.Client.Diagnostics;
 using KvStore.Persistence.Query;
+using KvStore.Persistence.Storage;
 
 namespace KvStore.Persistence.Projections;
 
@@ -24,6 +25,9 @@ internal sealed class ProjectionRunner(
     private readonly ProjectionStore _store = projection.Store;
     private readonly Queue<FoundEvent> _page = new();
     private EventIndexCursor? _cursor;
+
+    /// <summary>The journal that the cursor reads.</summary>
+    private JournalIdentity? _journal;
 
     /// <summary>The position that the page and the cursor follow; null after a failure or a conflict.</summary>
     private ProjectionPosition? _position;
@@ -51,6 +55,14 @@ internal sealed class ProjectionRunner(
 
     private static string Describe(string? tag) => tag is null ? "all events" : $"the tag '{tag}'";
 
+    private static async Task RequireSameJournal(OpenJournal journal, ProjectionPosition position)
+    {
+        if (position.Journal is null || await journal.Continues(position.Journal, position.Offset)) return;
+        throw new KvException(
+            $"The projection's offset belongs to another journal than the one in bucket '{journal.Store.Bucket}', which may have "
+            + "been emptied. It would skip events. Nothing was changed. Rebuild it, or restore the journal.");
+    }
+
     private async Task<bool> Advance(CancellationToken stopping)
     {
         var journal = await projection.Journal.Open();
@@ -61,16 +73,24 @@ internal sealed class ProjectionRunner(
                 $"The projection's offset belongs to {Describe(position.Tag)}, not to {Describe(projection.Options.Tag)}. "
                 + "Nothing was changed. Rebuild it, or give it another name.");
         if (position.IsClearing) return await Clear(position, stopping);
-        if (_cursor is null || _position?.IsSameAs(position) != true)
+        if (_cursor is null || _journal != journal.Identity || _position?.IsSameAs(position) != true)
         {
+            await RequireSameJournal(journal, position);
+            _journal = journal.Identity;
             _cursor = new EventIndexCursor(journal, projection.Index, Offset.Sequence(position.Offset), isLive: true);
             _position = position;
             _page.Clear();
         }
         if (_page.Count == 0) (await _cursor.Next()).ForEach(_page.Enqueue);
-        if (_page.Count == 0) return true;
+
+        // An idle projection that has not stored its journal's identity would not notice that the journal is emptied.
+        var lacksIdentity = position.Offset > 0 && position.Journal != _journal;
+        if (_page.Count == 0 && !lacksIdentity) return true;
         await _store.AwaitNewKeys(position, stopping);
-        _position = await CommitBatch(position, stopping);
+        var identified = position with { Journal = _journal };
+        _position = _page.Count == 0
+            ? await _store.Commit(position, _ => Task.FromResult(identified), stopping)
+            : await CommitBatch(identified, stopping);
         return _position is not null;
     }
 

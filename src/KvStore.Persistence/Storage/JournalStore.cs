@@ -157,7 +157,8 @@ internal sealed class JournalStore
 
     private async Task<OpenJournal> TryOpen()
     {
-        if ((await Client.RequireRing(isFresh: true, CancellationToken.None)).Level < ClusterVersion.V4)
+        var ring = await Client.RequireRing(isFresh: true, CancellationToken.None);
+        if (ring.Level < ClusterVersion.V4)
             throw new KvException(
                 $"The journal needs cluster version {ClusterVersion.V4}. Nothing was done. Finish the upgrade of all nodes.");
         if (await FindHiddenJournal(CancellationToken.None) is { } hidden)
@@ -186,7 +187,7 @@ internal sealed class JournalStore
                 $"The journal in bucket '{Bucket}' was created with slices = {layout.Slices} and all-events = "
                 + $"{(layout.IndexesAll ? "on" : "off")}, which cannot change. Nothing was done. Remove the settings that "
                 + "differ (the options Slices and IndexAllEvents), or use another bucket."),
-            var layout => new OpenJournal(this, layout, definition?.CreatedAt ?? RingEpoch.None),
+            var layout => new OpenJournal(this, layout, ring.Cluster, definition?.CreatedAt ?? RingEpoch.None),
         };
     }
 

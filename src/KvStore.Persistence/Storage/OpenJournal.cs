@@ -18,8 +18,9 @@ internal sealed class OpenJournal
     private readonly RingEpoch _bucketEpoch;
     private readonly SliceQueue[] _queues;
 
-    public OpenJournal(JournalStore store, JournalLayout layout, RingEpoch bucketEpoch)
+    public OpenJournal(JournalStore store, JournalLayout layout, ClusterId cluster, RingEpoch bucketEpoch)
     {
+        Identity = new JournalIdentity($"{cluster}", $"{bucketEpoch}");
         (Store, Layout, _bucketEpoch) = (store, layout, bucketEpoch);
         Reader = new JournalReader(store.Bucket, layout, request => Send(request));
         var waves = new AppendWaves(store.Client.Timers);
@@ -31,6 +32,8 @@ internal sealed class OpenJournal
     public KvClient Client => Store.Client;
 
     public JournalLayout Layout { get; }
+
+    public JournalIdentity Identity { get; }
 
     public JournalReader Reader { get; }
 
@@ -90,6 +93,21 @@ internal sealed class OpenJournal
     /// <summary>Returns the value of a row; empty if there is none.</summary>
     public async Task<ReadOnlyMemory<byte>> Get(BucketKey partitionKey, byte[] sortKey) =>
         GetRows.ReadReply(await Send(new GetRows(partitionKey, [sortKey])))[0];
+
+    /// <summary>Returns whether a reader that has reached an offset in some journal misses no new event in this one.</summary>
+    public async Task<bool> Continues(JournalIdentity origin, long offset)
+    {
+        if (origin == Identity || offset == 0) return true;
+
+        // A physical restore keeps the epochs, in a cluster with another id.
+        var ring = await Client.RequireRing(isFresh: false, CancellationToken.None);
+        if (origin.Epoch == Identity.Epoch && _bucketEpoch < ring.StrongEpochs.Restored) return true;
+
+        // A logical restore makes new offsets begin above the floor. An import sets a floor too, but has events below it.
+        var floor = JournalKeys.ReadCounter(await Get(Slice(0), JournalKeys.OffsetFloor));
+        var isRestored = floor > ImportedIndexRow.EndOf(Layout.ImportedTo);
+        return isRestored && offset <= floor;
+    }
 
     /// <summary>Deletes the events up to a sequence number, oldest first.</summary>
     public async Task Delete(Key id, long to)
