@@ -30,7 +30,9 @@ internal static class WrongClock
     public static async Task AssertOff(RealNode node, int hours)
     {
         using var client = await RespClient.Connect(node.Ports.Resp);
-        var seconds = long.Parse((await client.Ask("TIME")).Items[0].Text!, CultureInfo.InvariantCulture);
+        var info = (await client.Ask("INFO", "server")).Text!;
+        var microseconds = info.Split("server_time_usec:")[1].Split('\r')[0];
+        var seconds = long.Parse(microseconds, CultureInfo.InvariantCulture) / 1_000_000;
         Assert.Equal(hours, (int)Math.Round((DateTimeOffset.FromUnixTimeSeconds(seconds) - DateTimeOffset.UtcNow).TotalHours));
     }
 }

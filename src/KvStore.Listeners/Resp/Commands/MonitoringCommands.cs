@@ -1,7 +1,6 @@
 using System.Globalization;
 using KvStore.Commands;
 using KvStore.Listeners.Resp.Pushes;
-using KvStore.Listeners.Runtime;
 using static KvStore.Commands.CommandTips;
 
 namespace KvStore.Listeners.Resp.Commands;
@@ -15,7 +14,7 @@ internal static class MonitoringCommands
     public static IEnumerable<RespCommandInfo> All(RespListener listener) =>
     [
         RespCommandGroup.Server.Sync("TIME", 1, CommandFlags.Fast, "Returns the node's Unix time as seconds and microseconds.",
-            _ => Time(listener.Connections.Runtime)) with { Tips = Varies },
+            _ => Time(listener)) with { Tips = Varies },
         RespCommandGroup.Server.Sync("MONITOR", 1, CommandFlags.ChangesSession,
             "Reports each command that this node's connections send.", Monitor) with { Pushes = PushEffect.Starts },
         RespCommandGroup.Server.Sync("SLOWLOG", -2, CommandFlags.Fast,
@@ -40,9 +39,11 @@ internal static class MonitoringCommands
         },
     ];
 
-    private static RespReply.Array Time(ListenerRuntime runtime)
+    private static RespReply.Array Time(RespListener listener)
     {
-        var microseconds = runtime.UnixMicroseconds;
+        // Clients compute expiries from it, so it must be the time by which keys expire.
+        var correction = listener.Spaces.Gateway.Clock?.Correction ?? 0;
+        var microseconds = listener.Connections.Runtime.UnixMicroseconds + (correction * 1000);
         return new RespReply.Array(
         [
             RespReply.OfText((microseconds / 1_000_000).ToString(CultureInfo.InvariantCulture)),

@@ -17,6 +17,16 @@ internal sealed class NodeClock : IExtension
     /// <summary>The current time, in milliseconds since 1970 (UTC).</summary>
     public long Now => _cluster.Correct(Wall, Monotonic);
 
+    /// <summary>How many milliseconds <see cref="Now"/> is ahead of the machine's wall clock.</summary>
+    public long Correction
+    {
+        get
+        {
+            var wall = Wall;
+            return _cluster.Correct(wall, Monotonic) - wall;
+        }
+    }
+
     /// <summary>The last comparison with the other nodes' clocks.</summary>
     public ClusterTime Cluster
     {
