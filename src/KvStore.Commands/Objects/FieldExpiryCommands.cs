@@ -39,7 +39,7 @@ internal static class FieldExpiryCommands
         new CommandGroup("hash", type: null).OnKey(
             "HSETEX", -6, Stores | Fast | NeedsMembers | Available, "Sets fields with their expiry. [FNX, FXX] [KEEPTTL]",
             arguments => (current, at) => SetAll(new FieldOptions(arguments, at), new ObjectDraft(current, ObjectType.Hash, at)))
-            with { MajorityOptions = new("FNX, FXX, KEEPTTL", FieldOptions.DependsOnFields) },
+            with { MajorityOptions = new("FNX, FXX, KEEPTTL, EXAT, PXAT, EX 0, PX 0", FieldOptions.NeedsMajority) },
         Hashes.OnObject(NextExpiry, 2, Reads | Internal, "", _ => hash => MemberReplies.Of(hash.TimeToNextExpiry ?? NoExpiry)),
     ];
 

@@ -52,17 +52,20 @@ internal sealed class FieldOptions
     /// <summary>Whether the given expiry removes the fields at once.</summary>
     public bool IsPast { get; }
 
-    /// <summary>Returns whether HSETEX has FNX, FXX or KEEPTTL. The arguments may be invalid: only a run checks them.</summary>
-    public static bool DependsOnFields(Arguments arguments)
+    /// <summary>
+    /// Returns whether HSETEX depends on the fields, or may remove them. An absolute time may have passed when the command runs.
+    /// The arguments may be invalid: only a run checks them.
+    /// </summary>
+    public static bool NeedsMajority(Arguments arguments)
     {
         for (var i = 1; i < arguments.Count; i++)
         {
             var option = arguments.Option(i);
-            if (option is "FNX" or "FXX" or "KEEPTTL") return true;
-            if (option != "FIELDS" || i + 1 == arguments.Count) continue;
+            if (option is "FNX" or "FXX" or "KEEPTTL" or "EXAT" or "PXAT") return true;
+            if (i + 1 == arguments.Count || !ArgumentParser.TryInteger(arguments[i + 1], out var number)) continue;
+            if (option is "EX" or "PX" && number == 0) return true;
             // A field or a value may look like an option.
-            if (ArgumentParser.TryInteger(arguments[i + 1], out var count))
-                i += 1 + 2 * (int)Math.Clamp(count, 0, arguments.Count);
+            if (option == "FIELDS") i += 1 + 2 * (int)Math.Clamp(number, 0, arguments.Count);
         }
         return false;
     }

@@ -21,7 +21,7 @@ public sealed class CommandClassesSpec
         new(Session, "SETEX # 900 [x|y]", "GET #"), new(Session, "PSETEX # 900000 [x|y]", "GET #"),
         new(Session, "MSETEX 1 # [x|y]", Text),
         new(Fields, "HSET # [a|b] x", Hash), new(Fields, "HMSET # [a|b] x", Hash),
-        new(Fields, "HSETEX # EXAT 2000000000 FIELDS 1 [a|b] FNX", Hash),
+        new(Fields, "HSETEX # EX 900 FIELDS 1 [a|b] FNX", "HGETALL #"),
         new("SADD # a b c", "SADD # [x|y]", List),
         new("RPUSH # a b c", "LPUSH # [x|y]", List), new("RPUSH # a b c", "RPUSH # [x|y]", List),
         new("RPUSH # a b c", "LINSERT # AFTER a [x|y]", List),
@@ -72,12 +72,15 @@ public sealed class CommandClassesSpec
     [InlineData("SET k v KEEPTTL; MSETEX 1 k v KEEPTTL; HSETEX k KEEPTTL FIELDS 1 f v")]
     [InlineData("DEL k; DEL k o; UNLINK k; DELEX k; HDEL k f; SREM k m; ZREM k m; LREM k 1 e; ARDEL k 1; ARDELRANGE k 1 2")]
     [InlineData("ZREMRANGEBYSCORE k 1 2; ZREMRANGEBYLEX k - +; XDEL k 1; XDELEX k IDS 1 1; XTRIM k MAXLEN 1")]
+    [InlineData("HSETEX k EX 0 FIELDS 1 f v; HSETEX k FIELDS 1 f v PX 0; HSETEX k EXAT 1 FIELDS 1 f v")]
+    [InlineData("HSETEX k PXAT 1 FIELDS 1 f v")]
     [InlineData("XACK k g 1; XACKDEL k g IDS 1 1")]
     public void These_need_the_majority(string commands) =>
         Assert.All(commands.Split("; "), command => Assert.True(NeedsMajority(command)));
 
     [Theory]
     [InlineData("SET NX GET; SET k NX EX 5; MSETEX 1 k NX; ZADD NX 1 GT; SET k KEEPTTL; HSETEX k FIELDS 1 f KEEPTTL")]
+    [InlineData("HSETEX k EX 5 FIELDS 1 f v; HSETEX k FIELDS 1 EX 0; HSETEX k FIELDS 1 PXAT 1; HSETEX k FIELDS 1 f v EX")]
     [InlineData("BITFIELD k GET u8 0; SORT k BY STORE; GEORADIUS k 1 1 1 m")]
     [InlineData("GET k; MGET k o; TOUCH k; GETEX k; XREAD STREAMS k 0; EVAL_RO return 1 k; KV.MEMBERS k 1; KV.EXEC 0")]
     public void These_do_not(string commands) =>
