@@ -5,6 +5,7 @@ using KvStore.Commands.Calls;
 using KvStore.Commands.Codecs;
 using KvStore.Core.Identity;
 using KvStore.Core.Objects;
+using KvStore.Core.Placement;
 using KvStore.Core.StrongCalls;
 using KvStore.Transport;
 using static KvStore.Client.Requests.CheckedArguments;
@@ -94,12 +95,30 @@ public sealed partial class KvClient
         var page = first ?? (await ReadMembers(key, PageSize, after: null, cancelled)).Read();
         while (page is not null)
         {
-            yield return page.Type == type
-                ? page.Members
-                : throw new KvReadException(ObjectCalls.OtherType) { Status = ObjectStatus.WrongType };
+            yield return MembersOf(page, type);
             page = page.Next is null ? null : (await ReadMembers(key, PageSize, page.Next, cancelled)).Read();
         }
     }
+
+    /// <summary>Enumerates the pages of a sorted set by ascending score.</summary>
+    internal async IAsyncEnumerable<IReadOnlyList<Member>> PagesByScore(
+        BucketKey key, [EnumeratorCancellation] CancellationToken cancelled)
+    {
+        var request = MemberPage.Ask(key.Key, PageSize, PageOrder.Lowest, index: 0);
+        while ((await Invoke(key, request, MemberPage.Read, cancelled)).Read() is { } page)
+        {
+            yield return MembersOf(page, ObjectType.SortedSet);
+            if (page.Next is null) yield break;
+            var ring = await RequireRing(isFresh: false, cancelled);
+            request = ring.Level >= ClusterVersion.V7
+                ? MemberPage.AskAfter(key.Key, PageSize, PageOrder.Lowest, page.Members[^1])
+                : MemberPage.Ask(key.Key, PageSize, PageOrder.Lowest, page.NextIndex);
+        }
+    }
+
+    private static IReadOnlyList<Member> MembersOf(MemberPage page, ObjectType type) => page.Type == type
+        ? page.Members
+        : throw new KvReadException(ObjectCalls.OtherType) { Status = ObjectStatus.WrongType };
 
     internal Task<ObjectResult<Reply>> Invoke(BucketKey key, Invocation invocation, CancellationToken cancelled) =>
         Invoke(key, invocation, answer => answer, cancelled);

@@ -1,4 +1,3 @@
-using System.Runtime.CompilerServices;
 using System.Text.Json;
 using KvStore.Cli.Nodes;
 using KvStore.Cli.Output;
@@ -29,7 +28,7 @@ internal static class ObjectPrinter
                 ExitCode.Failed,
                 $"the key holds a {first.Type.Noun()}, and --raw prints one value; nothing was printed. Leave out --raw.");
         var pages = first.Type == ObjectType.SortedSet
-            ? ByScore(client, key, first.Members.Count, context.Cancelled)
+            ? client.PagesByScore(key, context.Cancelled)
             : client.PagesOf(key, first.Type, first, context.Cancelled);
         await using var output = Console.OpenStandardOutput();
         return await (context.WantsJson ? WriteJson(output, first, pages) : WriteLines(output, first, pages));
@@ -105,20 +104,4 @@ internal static class ObjectPrinter
             string.Join('\t', StreamPages.FieldsOf(member).Prepend(member.Name).Select(text => TerminalEscaping.Cell(text))),
         _ => $"{TerminalEscaping.Cell(member.Name)}\t{ObjectCalls.TextOf(member.Score)}",
     };
-
-    /// <summary>
-    /// Reads a sorted set in rank order. A range read has no byte limit, so each one requests about as many members as fitted in
-    /// the first page.
-    /// </summary>
-    private static async IAsyncEnumerable<IReadOnlyList<Member>> ByScore(
-        KvClient client, BucketKey key, int count, [EnumeratorCancellation] CancellationToken cancelled)
-    {
-        for (long rank = 0; ; rank += count + 1)
-        {
-            var page = ObjectCalls.Scored(
-                (await client.Invoke(key, ObjectCalls.Ranks(key.Key, rank, rank + count, descending: false), cancelled)).Read());
-            yield return page;
-            if (page.Length <= count) yield break;
-        }
-    }
 }

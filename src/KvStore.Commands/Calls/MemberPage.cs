@@ -23,6 +23,11 @@ internal sealed record MemberPage(
     public static Invocation Ask(Key key, int count, PageOrder order, ReadOnlyMemory<byte> position) =>
         ObjectCalls.Of("KV.MEMBERS", key, ArgumentParser.OfInteger(count), Encoding.ASCII.GetBytes($"{order}"), position);
 
+    /// <summary>Asks for the page of a sorted set that follows a member and its score. Needs cluster version 7.</summary>
+    public static Invocation AskAfter(Key key, int count, PageOrder order, Member last) => ObjectCalls.Of(
+        "KV.MEMBERS", key, ArgumentParser.OfInteger(count), ObjectCalls.Word($"{order}"), ObjectCalls.Word(last.Score),
+        last.Name);
+
     public static Invocation Ask(Key key, int count, ReadOnlyMemory<byte>? after) =>
         ObjectCalls.Of(
             "KV.MEMBERS", key, after is { } name ? [ArgumentParser.OfInteger(count), name] : [ArgumentParser.OfInteger(count)]);

@@ -21,7 +21,7 @@ internal static class MemberPages
     /// <summary>
     /// <c>KV.MEMBERS key count [after-name | order index]</c> returns the type, the expiry, the total number of members, the next
     /// page's index or 0, and alternating names and values as stored. For a string it returns the length and no members. The HTTP
-    /// API and the .NET client use it.
+    /// API and the .NET client use it. From cluster version 7, <c>order score name</c> continues a sorted set after that member.
     /// <para><c>KV.EXPORT key count [after-name]</c> returns everything that is stored; see <see cref="ExportPage"/>.</para>
     /// </summary>
     public static readonly CommandTableEntry[] All =
@@ -53,7 +53,7 @@ internal static class MemberPages
 
     private static OnKey Raw(Arguments arguments)
     {
-        var count = CountOf(arguments, maxArguments: 4);
+        var count = CountOf(arguments, maxArguments: 5);
         var order = arguments.Count < 4 ? default : OrderOf(arguments.Option(2));
         return (current, at) =>
         {
@@ -63,6 +63,7 @@ internal static class MemberPages
             if (current.Type == ObjectType.Stream) return Decision.Only(Entries(current, new(draft), arguments, order, count));
             var start = arguments.Count == 3 ? draft.RankOf([.. arguments[2].Span, 0])
                 : arguments.Count == 4 ? arguments.AtLeast(3, 0, "the index must be a non-negative integer; nothing was done")
+                : arguments.Count == 5 ? IndexAfter(draft, order, arguments.Fraction(3), arguments[4].Span)
                 : 0;
             var ordered = current.Type == ObjectType.SortedSet ? order : PageOrder.Stored;
             var cursors = current.Type == ObjectType.Array ? draft.RankOf(ArrayCells.NameOf(0)) : 0;
@@ -71,6 +72,14 @@ internal static class MemberPages
             while (page.Count == 0 && count > 0 && end < draft.Ranks) (page, end) = Page(draft, end, count, ordered);
             return Decision.Only(Described(current, draft.Count - cursors, end < draft.Ranks ? end : 0, page));
         };
+    }
+
+    /// <summary>Returns the index that follows a member in score order, whether or not it still exists.</summary>
+    private static long IndexAfter(ObjectDraft draft, PageOrder order, double score, ReadOnlySpan<byte> name)
+    {
+        // The client finds the other type in the reply.
+        if (draft.Type != ObjectType.SortedSet) return 0;
+        return order == PageOrder.Highest ? draft.Ranks - draft.RankByScore(score, name) : draft.RankByScore(score, [.. name, 0]);
     }
 
     /// <summary>A stream is paged by ID in both forms, and its next index only tells whether there is another page.</summary>

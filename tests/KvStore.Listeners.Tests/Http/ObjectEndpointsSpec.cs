@@ -32,7 +32,7 @@ public sealed class ObjectEndpointsSpec(HttpNode node) : IClassFixture<HttpNode>
         PUT lists/l?index=1 B -> 204
         PUT lists/l?index=9 B -> 409
         GET lists/l?index=-1 -> 200 z
-        GET lists/l?from=1&limit=2 -> 200 [{"value":"B"},{"value":"x"}],"next":"i3"
+        GET lists/l?from=1&limit=2 -> 200 [{"value":"B"},{"value":"x"}],"next":"n
         POST lists/l?pop=first -> 200 a
         POST lists/l?pop=last -> 200 z
         """);
@@ -110,6 +110,7 @@ public sealed class ObjectEndpointsSpec(HttpNode node) : IClassFixture<HttpNode>
         POST sets/w {"items":[{{{string.Join(',', Enumerable.Repeat("{\"member\":\"a\"}", 1001))}}}]} -> 400 1 to 1000 items
         GET sets/w?limit=1001 -> 400
         GET sets/w?after=x3 -> 400
+        GET sorted-sets/w?after=sAA -> 400
         PATCH objects/w?ttl=0 -> 400
         GET objects/w -> 404
         """);
@@ -133,6 +134,30 @@ public sealed class ObjectEndpointsSpec(HttpNode node) : IClassFixture<HttpNode>
             query = page.GetProperty("next").GetString() is { } next ? $"?after={next}" : null;
         }
         Assert.Equal(items, seen);
+    }
+
+    [Theory]
+    [InlineData("sorted-sets/rising", """{"member":"#","score":#}""", "", "1 2 3 4")]
+    [InlineData("sorted-sets/equal", """{"member":"#","score":0.1}""", "&from=0", "1 2 3 4")]
+    [InlineData("sorted-sets/falling", """{"member":"#","score":-#}""", "&reverse", "1 2 3 4")]
+    [InlineData("sorted-sets/equal-falling", """{"member":"#","score":1}""", "&reverse", "4 3 2 1")]
+    [InlineData("lists/shrinking", """{"value":"#"}""", "&from=0", "1 2 3 4")]
+    public async Task A_removal_from_an_earlier_page_skips_no_item(string path, string item, string query, string order)
+    {
+        var names = order.Split(' ');
+        var items = Array.ConvertAll(names, name => item.Replace("#", name, StringComparison.Ordinal));
+        await Holds($"POST {path} {{\"items\":[{string.Join(',', items)}]}} -> 200");
+        var url = $"/v1/{path}?limit=2{query}";
+        var next = JsonElement.Parse((await node.Get(url)).Body).GetProperty("next").GetString();
+
+        // The second removal takes the item that the cursor names.
+        foreach (var name in names[..2])
+        {
+            var isList = path.StartsWith("lists", StringComparison.Ordinal);
+            await Holds(isList ? $"POST {path}?pop=first -> 200" : $"DELETE {path}?member={name} -> 204");
+            var page = JsonElement.Parse((await node.Get($"{url}&after={next}")).Body);
+            Assert.Equal(items[2..], page.GetProperty("items").EnumerateArray().Select(one => one.GetRawText()));
+        }
     }
 
     [Theory]

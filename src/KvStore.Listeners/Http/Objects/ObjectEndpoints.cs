@@ -64,7 +64,7 @@ internal sealed class ObjectEndpoints(KeySpaces spaces)
                 "This request cannot have a condition. Nothing was changed. Leave out If-Match and If-None-Match.");
         if (!(await BodyOf(request, route.Body, share)).TryGet(out var body, out problem)) return problem;
 
-        var call = route.Call(new ObjectRequest(request, asked.Key.Key, body));
+        var call = route.Call(new ObjectRequest(request, asked.Key.Key, body) { Level = spaces.Ring.Level });
         if (RefusalOf(RequestAccess.Of(request).Login, asked.Key, call) is { } refusal) return refusal;
         var told = await spaces.Gateway.Run(
             asked.Key, call.Invocation, asked.Options.Budget ?? spaces.Gateway.MaxBudget, context.RequestAborted);

@@ -3,13 +3,15 @@ using System.Globalization;
 using System.Text.Json;
 using KvStore.Commands.Calls;
 using KvStore.Core.Objects;
+using KvStore.Core.Placement;
 using KvStore.Listeners.Keys;
 using Microsoft.AspNetCore.Http;
 
 namespace KvStore.Listeners.Http.Objects;
 
 /// <summary>
-/// Stateless pagination of an object. The cursor <c>next</c> is a prefix letter followed by the last name or the next index.
+/// Stateless pagination of an object. The cursor <c>next</c> is a prefix letter followed by the last name, the last score
+/// and name, or the next index. An index is the last resort, because a removal from an earlier page shifts it.
 /// </summary>
 internal static class ObjectPages
 {
@@ -18,7 +20,7 @@ internal static class ObjectPages
     /// <summary>A longer name would not leave room for the key in the next URL.</summary>
     private const int LongestName = 1024;
 
-    private const char ByName = 'n', ByIndex = 'i';
+    private const char ByName = 'n', ByScore = 's', ByIndex = 'i';
 
     /// <param name="asked">The request.</param>
     /// <param name="type">The type that the key must have; null for any.</param>
@@ -29,12 +31,13 @@ internal static class ObjectPages
             : type == ObjectType.SortedSet ? PageOrder.Lowest
             : PageOrder.Stored;
         var hasStart = asked.Text("from") is not null;
-        var goesByIndex = hasStart || type == ObjectType.SortedSet;
         var invocation = asked.Text("after") switch
         {
             null => MemberPage.Ask(asked.Key, limit, order, hasStart ? asked.Number("from", 0, uint.MaxValue) : 0),
             [ByIndex, .. var digits] when uint.TryParse(digits, CultureInfo.InvariantCulture, out var index) =>
                 MemberPage.Ask(asked.Key, limit, order, index),
+            [ByScore, .. var text] when type == ObjectType.SortedSet && ScoredMemberOf(text) is { } last =>
+                MemberPage.AskAfter(asked.Key, limit, order, last),
             [ByName, .. var id] when type == ObjectType.Stream && Base64Url.IsValid(id) =>
                 MemberPage.Ask(asked.Key, limit, order, Base64Url.DecodeFromChars(id)),
             [ByName, .. var name] when order == PageOrder.Stored && Base64Url.IsValid(name) =>
@@ -46,7 +49,7 @@ internal static class ObjectPages
             null => ObjectRoutes.None("key"),
             { } page when type is not null && page.Type != type =>
                 ValueResponses.Of(new Problem(ObjectCalls.WrongType, ObjectCalls.OtherType) { Type = page.Type }),
-            { } page => Show(page, NextOf(page, goesByIndex)),
+            { } page => Show(page, NextOf(page, order, asked.Level)),
         })
         {
             CountsAs = type switch
@@ -61,9 +64,25 @@ internal static class ObjectPages
         };
     }
 
-    private static string? NextOf(MemberPage page, bool goesByIndex) => page.Next is not { } name ? null
-        : goesByIndex || name.Length > LongestName ? $"{ByIndex}{page.NextIndex}"
-        : ByName + Base64Url.EncodeToString(name.Span);
+    private static string? NextOf(MemberPage page, PageOrder order, int level)
+    {
+        if (page.Next is not { } name) return null;
+        var isByScore = page.Type == ObjectType.SortedSet && order != PageOrder.Stored;
+        var needsIndex = name.Length > LongestName || (isByScore && level < ClusterVersion.V7);
+        if (needsIndex) return $"{ByIndex}{page.NextIndex}";
+        return isByScore
+            ? ByScore + Base64Url.EncodeToString([.. page.Members[^1].Value.Span, .. name.Span])
+            : ByName + Base64Url.EncodeToString(name.Span);
+    }
+
+    /// <summary>Returns null if the text is not a score followed by a name.</summary>
+    private static Member? ScoredMemberOf(string text)
+    {
+        if (!Base64Url.IsValid(text, out var length) || length < Score.Size) return null;
+        var bytes = Base64Url.DecodeFromChars(text);
+        var member = new Member(bytes.AsMemory(Score.Size), bytes.AsMemory(0, Score.Size));
+        return double.IsNaN(member.Score) ? null : member;
+    }
 
     private static IResult Show(MemberPage page, string? next) => Results.Bytes(
         JsonSerializer.SerializeToUtf8Bytes(new

@@ -13,6 +13,9 @@ namespace KvStore.Listeners.Http.Objects;
 /// </summary>
 internal sealed record ObjectRequest(HttpRequest Http, Key Key, ReadOnlyMemory<byte> Body)
 {
+    /// <summary>The cluster version.</summary>
+    public required int Level { get; init; }
+
     public ObjectCall Call(string command, Func<Reply, IResult> show, params IEnumerable<ReadOnlyMemory<byte>> arguments) =>
         new(ObjectCalls.Of(command, Key, arguments), show);
 
