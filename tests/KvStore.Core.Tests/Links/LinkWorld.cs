@@ -99,6 +99,9 @@ internal sealed class LinkWorld
 
         public List<string> Notices { get; } = [];
 
+        /// <summary>How often the link has reported lost batches.</summary>
+        public int Gaps { get; private set; }
+
         public List<LinkBatch> Sent { get; } = [];
 
         public PeerLink<long> Link => _link;
@@ -210,6 +213,9 @@ internal sealed class LinkWorld
                     break;
                 case LinkEffect<long>.Expired expired:
                     Notices.Add($"expired {expired.Items}");
+                    break;
+                case LinkEffect<long>.BatchesLost:
+                    Gaps++;
                     break;
                 case LinkEffect<long>.Opened:
                     Notices.Add("opened");

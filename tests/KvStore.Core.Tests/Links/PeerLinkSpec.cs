@@ -39,6 +39,30 @@ public sealed class PeerLinkSpec
     }
 
     [Fact]
+    public void An_end_that_stays_open_reports_the_batches_that_its_peer_has_lost()
+    {
+        var world = Started();
+        world.Left.Ask(1, Budget);
+        world.RunFor(Second);
+        world.Silence(world.Left);
+        world.Left.Ask(2, Budget);
+        world.RunFor(Second);
+        world.Silence(null);
+        world.Left.Do((link, now, effects) => link.OnConnectionLost(now, effects));
+        Assert.Equal(0, world.Right.Gaps);
+
+        for (var ask = 3; ask <= 4; ask++)
+        {
+            world.Left.Ask(ask, Budget);
+            world.RunFor(Second);
+        }
+
+        Assert.Equal(["opened"], world.Right.Notices);
+        Assert.Equal(1, world.Right.Gaps);
+        Assert.Equal(0, world.Left.Gaps);
+    }
+
+    [Fact]
     public void More_concurrent_requests_cost_fewer_messages_each()
     {
         double[] each = [.. new[] { 1, 4, 16, 64, 256 }.Select(MessagesPerQuestion)];

@@ -141,9 +141,9 @@ public sealed class FillExchangeSpec
         _outcome = null;
         host.OtherPrimaries = [Peer];
         exchanges.BeginFill(Peer, outcome => _outcome = outcome);
-        exchanges.OnLinkClosed(new NodeId(3, 3));
+        exchanges.OnMessagesLost(new NodeId(3, 3));
         Assert.Null(_outcome);
-        exchanges.OnLinkClosed(Peer);
+        exchanges.OnMessagesLost(Peer);
         Assert.Equal(ExchangeEnd.Failed, _outcome);
     }
 

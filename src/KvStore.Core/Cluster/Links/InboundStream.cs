@@ -37,6 +37,8 @@ internal sealed class InboundStream<TAsk>(LinkOptions options)
     /// </summary>
     public int OnBatch(LinkBatch batch, TimeSpan now, List<LinkItem> accepted, List<LinkEffect<TAsk>> effects)
     {
+        if (batch.Number > Received + 1)
+            effects.Add(new LinkEffect<TAsk>.BatchesLost());
         if (batch.Number > Received)
             Received = batch.Number;
         OwesAck |= batch.WantsAck;

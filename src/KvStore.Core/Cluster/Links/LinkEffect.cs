@@ -66,6 +66,9 @@ internal abstract record LinkEffect<TAsk>
     /// <summary>The link has closed or the handshake has failed, with a human-readable reason.</summary>
     public sealed record Closed(string Reason) : LinkEffect<TAsk>;
 
+    /// <summary>Some of the peer's batches have not arrived. This end of the link may have been open all the time.</summary>
+    public sealed record BatchesLost : LinkEffect<TAsk>;
+
     /// <summary>
     /// The peer has permanently rejected this process. Neither it nor its data may represent the node any longer.
     /// </summary>

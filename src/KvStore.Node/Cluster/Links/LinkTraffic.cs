@@ -51,6 +51,9 @@ internal static class LinkTraffic
         ClientProtocol.IClientRequest request => request.Budget,
         LogProtocol.RelayedRequest relayed => relayed.Request.Budget,
         ReplicaProtocol.FenceReplica or ReplicaProtocol.FillReplica or ReplicaProtocol.MoveStrongData => WireLimits.MaxBudget,
+
+        // It is not resent, so its exchange would wait for the timeout after a pause of a few seconds.
+        ReplicaProtocol.ExchangeStep => WireLimits.MaxBudget,
         _ => DefaultBudget,
     };
 

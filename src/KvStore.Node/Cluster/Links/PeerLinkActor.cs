@@ -82,7 +82,7 @@ internal sealed class PeerLinkActor : UntypedActor, IWithTimers
     {
         (_peer.IsOpen, _peer.IsAwaited, _peer.IsUnresponsive) = (false, false, false);
         Context.System.EventStream.Unsubscribe(Self);
-        Context.System.EventStream.Publish(new Closed(_peer.Node));
+        Context.System.EventStream.Publish(new MessagesLost(_peer.Node));
         _router.Stop();
     }
 
@@ -304,6 +304,9 @@ internal sealed class PeerLinkActor : UntypedActor, IWithTimers
             case LinkEffect<LinkRequest>.Expired expired:
                 _counters.OnExpired(expired.Items);
                 break;
+            case LinkEffect<LinkRequest>.BatchesLost:
+                Context.System.EventStream.Publish(new MessagesLost(_peer.Node));
+                break;
             default:
                 PerformConnectionEffect(effect);
                 break;
@@ -365,7 +368,7 @@ internal sealed class PeerLinkActor : UntypedActor, IWithTimers
                 _router.OnClosed();
                 (_peer.IsOpen, _peer.IsAwaited) = (false, false);
                 _dispatcher.PubSub?.Tell(PeersChanged.Instance);
-                Context.System.EventStream.Publish(new Closed(_peer.Node));
+                Context.System.EventStream.Publish(new MessagesLost(_peer.Node));
                 _log.Info("Not connected to node {Node} at {Address}: {Reason}", _peer.Node, _peer.Address, closed.Reason);
                 break;
             default:
@@ -394,8 +397,11 @@ internal sealed class PeerLinkActor : UntypedActor, IWithTimers
     private static PeerIdentity IdentityOf(NodeProtocol.Welcome m) =>
         new(m.Cluster, m.Node, m.DataSet, m.Start, m.Process, m.MaxClusterVersion, m.Features);
 
-    /// <summary>Published on the event stream when the connection has closed, also because the peer has restarted.</summary>
-    public sealed record Closed(NodeId Peer) : ILocalMessage, IDeadLetterSuppression;
+    /// <summary>
+    /// Published on the event stream when messages to or from the peer may be lost: the connection has closed at either end, or
+    /// the peer has restarted.
+    /// </summary>
+    public sealed record MessagesLost(NodeId Peer) : ILocalMessage, IDeadLetterSuppression;
 
     /// <summary>Tells the parent that the peer has permanently rejected this process and its data.</summary>
     public sealed record Rejected(NodeId By, string Reason) : ILocalMessage;

@@ -19,6 +19,9 @@ internal sealed class ExchangeSide(NodeId peer, ulong session)
 
     public bool IsFill => OnFillEnded is not null;
 
+    /// <summary>Whether this side responds to a fill.</summary>
+    public bool IsSourceOfFill { get; init; }
+
     /// <summary>The highest step that the peer has sent.</summary>
     public int PeerStep { get; set; }
 

@@ -14,13 +14,11 @@ namespace KvStore.Node.AntiEntropy;
 /// <summary>
 /// Runs one replica's exchanges, as initiator and as responder, by performing the effects of <see cref="ExchangeSession"/> and
 /// <see cref="ExchangeResponder"/>. Owned by the replica whose hash tree they compare; not thread-safe.
-/// <para>Invariant: an exchange ends at once if its link closes, or if its responder cannot continue. The timeout covers only
-/// a peer that is silent.</para>
+/// <para>Invariants: (1) an exchange ends at once if its link loses messages, or if its responder cannot continue. The timeout
+/// covers only a peer that is silent; (2) a peer has at most two responders: one for a fill, and one for a repair.</para>
 /// </summary>
 internal sealed class ReplicaExchanges(IUpkeepRequests host, AntiEntropySettings settings, Peers? peers = null)
 {
-    private const int MaxResponding = 16;
-
     /// <summary>A receiver whose disk stalls gets at most this many windows before its exchanges time out.</summary>
     private const int FlightsPerTimeout = 6;
 
@@ -62,17 +60,19 @@ internal sealed class ReplicaExchanges(IUpkeepRequests host, AntiEntropySettings
         }
         if (!_responding.TryGetValue((step.From, step.Session), out var side))
         {
-            if (step.Step is not ExchangeMessage.Open)
+            if (step.Step is not ExchangeMessage.Open open)
             {
                 Decline(step, ExchangeEnd.Failed);
                 return;
             }
-            if (_responding.Count >= MaxResponding || Fill?.DefersExchanges() == true)
+            if (Fill?.DefersExchanges() == true)
             {
                 Decline(step, ExchangeEnd.Busy);
                 return;
             }
-            _responding.Add((step.From, step.Session), side = NewResponder(step));
+            EndAbandoned(step.From, open.IsFill);
+            side = NewResponder(step, open.IsFill);
+            _responding.Add((step.From, step.Session), side);
         }
         Receive(side, step.Step);
     }
@@ -85,10 +85,10 @@ internal sealed class ReplicaExchanges(IUpkeepRequests host, AntiEntropySettings
     }
 
     /// <summary>Ends the exchanges with a peer. Their messages may be lost, and the peer may have restarted.</summary>
-    public void OnLinkClosed(NodeId peer)
+    public void OnMessagesLost(NodeId peer)
     {
         foreach (var side in _initiated.Values.Concat(_responding.Values).Where(side => side.Peer == peer).ToList())
-            OnEnd(side, new ExchangeEffect.End(ExchangeEnd.Failed, 0, 0));
+            Abort(side, ExchangeEnd.Failed);
     }
 
     /// <summary>Reports the exchanges that this replica started as failed, when its actor stops.</summary>
@@ -139,7 +139,14 @@ internal sealed class ReplicaExchanges(IUpkeepRequests host, AntiEntropySettings
         Run(side, session.Start);
     }
 
-    private ExchangeSide NewResponder(ReplicaProtocol.ExchangeStep opening)
+    /// <summary>An initiator does not report that it has failed. Its next exchange of the same kind shows that.</summary>
+    private void EndAbandoned(NodeId initiator, bool isFill)
+    {
+        var abandoned = _responding.Values.FirstOrDefault(side => side.Peer == initiator && side.IsSourceOfFill == isFill);
+        if (abandoned is not null) Abort(abandoned, ExchangeEnd.Failed);
+    }
+
+    private ExchangeSide NewResponder(ReplicaProtocol.ExchangeStep opening, bool isFill)
     {
         var replica = host.Replica;
         var responder = new ExchangeResponder(
@@ -149,6 +156,7 @@ internal sealed class ReplicaExchanges(IUpkeepRequests host, AntiEntropySettings
         };
         return new ExchangeSide(opening.From, opening.Session)
         {
+            IsSourceOfFill = isFill,
             OnListed = responder.OnListed,
             OnRead = responder.OnRead,
             OnMerged = responder.OnMerged,

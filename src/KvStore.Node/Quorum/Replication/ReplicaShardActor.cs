@@ -117,7 +117,7 @@ internal sealed class ReplicaShardActor : UntypedActor
             case HostedMessage hosted: Deliver(hosted.To.Partition, hosted.Message, Requester.Of(sender)); break;
             case Handover<Loan<ReplicaServer>> returned: _host.OnReturned(returned); break;
             case CloseReplica or FollowRing or StorageProtocol.StorageRestarted or AntiEntropyActor.ReportIfIncomplete:
-            case PeerLinkActor.Closed:
+            case PeerLinkActor.MessagesLost:
                 _isClosing |= message is CloseReplica;
                 _host.DeliverToAll(message, Requester.Of(_parent));
                 break;

@@ -43,7 +43,7 @@ internal sealed class ReplicaUpkeep(ReplicaContext context, ReplicaComponents pa
             case PartDecided m: WhenOpen(() => parts.Reservations.OnDecided(m)); break;
             case ReplicaExchanges.Start m: OnStartExchange(m); break;
             case ReplicaProtocol.ExchangeStep step: OnExchangeStep(step); break;
-            case PeerLinkActor.Closed link: parts.Exchanges.OnLinkClosed(link.Peer); break;
+            case PeerLinkActor.MessagesLost lost: parts.Exchanges.OnMessagesLost(lost.Peer); break;
             case ReplicaReaping.Start m: OnStartReaping(m); break;
             case ReplicaProtocol.AskReap ask: WhenOpen(() => parts.Reaping.OnProposed(ask, sender)); break;
             case ReplicaProtocol.CommitReap commit: WhenOpen(() => parts.Reaping.OnCommitted(commit)); break;

@@ -86,7 +86,7 @@ internal sealed class ReplicasActor : ReceiveActor, IWithTimers
         {
             foreach (var child in Context.GetChildren()) child.Tell(restarted);
         });
-        Receive<PeerLinkActor.Closed>(closed => shards.ForEach(shard => shard.Tell(closed)));
+        Receive<PeerLinkActor.MessagesLost>(lost => shards.ForEach(shard => shard.Tell(lost)));
         Receive<CloseReplicas>(_ => OnClose());
         Receive<ReplicaMessages.ReplicaClosed>(_ => { _closing.Remove(Sender); });
         Receive<ReplicaMessages.ShardClosed>(_ => { _closing.Remove(Sender); });
@@ -108,7 +108,7 @@ internal sealed class ReplicasActor : ReceiveActor, IWithTimers
     {
         Context.System.EventStream.Subscribe(Self, typeof(StorageProtocol.StorageRestarted));
         Context.System.EventStream.Subscribe(Self, typeof(CurrentRing.RingChanged));
-        Context.System.EventStream.Subscribe(Self, typeof(PeerLinkActor.Closed));
+        Context.System.EventStream.Subscribe(Self, typeof(PeerLinkActor.MessagesLost));
     }
 
     protected override void PostStop()
