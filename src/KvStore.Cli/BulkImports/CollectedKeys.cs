@@ -32,7 +32,7 @@ internal sealed class CollectedKeys(Ring ring, long now) : IDisposable
             if (entry.IsLast) Add(entry, CollectedKind.Refused, []);
             return;
         }
-        if (entry.Rows is [{ Type: ObjectType.Bytes, ExpiresAt: 0 } only])
+        if (entry.Rows is [{ Type: ObjectType.Bytes, ExpiresAt: 0, IsPermanent: false } only])
         {
             Add(entry, CollectedKind.Value, only.Value.Span);
             return;

@@ -53,7 +53,7 @@ internal sealed class ImportedStates(ImportedDots dots, long now) : IDisposable
         var timestamp = _timestamp;
         foreach (var row in entry.Rows)
         {
-            var version = Sibling.OfValue(NextDot(), row.Value).With(default, timestamp, bucket.ExpiryOf(row.ExpiresAt, now));
+            var version = Sibling.OfValue(NextDot(), row.Value).With(default, timestamp, row.ExpiryIn(bucket, now));
             state = ObjectWrites.Replace(state, VersionVector.Empty, version);
 
             // Redis clients read the latest sibling, which is the last in the file.
@@ -75,7 +75,7 @@ internal sealed class ImportedStates(ImportedDots dots, long now) : IDisposable
             members = members.From(0).Aggregate(Members.Of(members.Type, _object.Cells), (all, member) => all.With(member));
         }
 
-        var expiresAt = bucket.ExpiryOf(entry.Rows[0].ExpiresAt, now);
+        var expiresAt = entry.Rows[0].ExpiryIn(bucket, now);
         var written = ObjectWrites.Write(_object, members, expiresAt, new CellWrite(NextDot(), _timestamp));
         var changes = new PageBatch();
         var cells = changes.ToStoredForm(_object.Cells, written.Cells, SmallObjectBytes, _pages.Holder);

@@ -4,11 +4,9 @@ using KvStore.Cli.Exports;
 using KvStore.Cli.Nodes;
 using KvStore.Cli.Output;
 using KvStore.Cli.Rows;
-using KvStore.Client;
 using KvStore.Core.Accounts;
 using KvStore.Core.Buckets;
 using KvStore.Core.Identity;
-using KvStore.Core.Journals;
 using KvStore.Core.Placement;
 
 namespace KvStore.Cli.Commands;
@@ -65,6 +63,7 @@ internal sealed class ExportCommand
         await using var client = await DataAccess.Connect(context, ClusterReader.RequestTimeout);
         ExportPosition end;
         List<BucketDefinition> leftOut = [];
+        bool lacksOtherData;
         try
         {
             var ring = await client.GetRingAsync();
@@ -95,9 +94,11 @@ internal sealed class ExportCommand
                 HttpVerb.Remark($"resuming after {ProgressLine.Count(output.Start.Keys, "key")}");
             using var progress = new ProgressLine();
             var cluster = new ClusterReader(client, new RetryPolicy(bulk.Timeout, context.Cancelled), context.Cancelled);
-            await WarnOfJournals(client, buckets, context.Cancelled);
-            if (bulk.Filter.Buckets.Count == 0 && ring.Buckets.Find(TableBucket.Name) is not null)
-                await TableExportVerb.WarnOfTables(context);
+            var hasJournals = account.Rights.Keys.IsAll && await WarnOfJournals(cluster, buckets);
+            var coversTables = bulk.Filter.Buckets.Count == 0 && ring.Buckets.Find(TableBucket.Name) is not null;
+            var hasTables = coversTables && await TableExportVerb.WarnOfTables(context);
+            // With --match, the user has asked only for keys.
+            lacksOtherData = (hasJournals || hasTables) && bulk.Filter.Patterns.Count == 0;
             var empty = buckets.Exists(ring.Buckets.Implicit.Contains) ? await EmptyDatabases(context) : [];
             var export = new Export(cluster, buckets, output, progress)
             {
@@ -123,7 +124,11 @@ internal sealed class ExportCommand
             HttpVerb.Remark(
                 $"bucket {bucket.Name} is no Redis database, and is left out. Export it to a file of its own with "
                 + $"--bucket {bucket.Name}, and name the databases with --bucket too.");
-        return leftOut.Count == 0 ? ExitCode.Done : ExitCode.Unknown;
+        if (lacksOtherData)
+            HttpVerb.Remark(
+                "the export has all keys, but not the tables or journals that are named above. "
+                + "If you need only the keys, add --match '*'.");
+        return leftOut.Count == 0 && !lacksOtherData ? ExitCode.Done : ExitCode.Unknown;
     }
 
     /// <summary>A bucket that cannot be counted may have keys.</summary>
@@ -138,15 +143,18 @@ internal sealed class ExportCommand
         ring.Level >= ClusterVersion.V6 && !bucket.IsStrong
         && account.Refusal(Access.ToWholeBucket(Role.Read, bucket.Name).As("GET")) is null;
 
-    private static async Task WarnOfJournals(KvClient client, List<BucketDefinition> buckets, CancellationToken cancelled)
+    /// <summary>Warns of the journals that an export leaves out, and returns whether there are any.</summary>
+    private static async Task<bool> WarnOfJournals(ClusterReader cluster, List<BucketDefinition> buckets)
     {
-        foreach (var bucket in buckets.Where(bucket => bucket.IsStrong))
+        var hasJournals = false;
+        foreach (var bucket in buckets)
         {
-            if ((await client.Strong(bucket.Name).GetAsync(JournalLayout.MarkerKey, cancelled)).Data is not null)
-                HttpVerb.Remark(
-                    $"warning: bucket {bucket.Name} has an event journal, which an export does not include. "
-                    + "Use kv backup for it.");
+            if (!await cluster.HasJournal(bucket)) continue;
+            HttpVerb.Remark(
+                $"warning: bucket {bucket.Name} has an event journal, which an export does not include. Use kv backup for it.");
+            hasJournals = true;
         }
+        return hasJournals;
     }
 
     /// <summary>An RDB file has databases instead of buckets. Another bucket becomes database 0 if it is named.</summary>

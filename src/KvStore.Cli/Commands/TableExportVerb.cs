@@ -16,13 +16,14 @@ internal sealed class TableExportVerb(VerbContext context, string path, BulkOpti
     private bool IsStream => path == "-";
 
     /// <summary>Says which tables an export of all keys leaves out. That export continues if they cannot be listed.</summary>
-    public static async Task WarnOfTables(VerbContext context)
+    /// <returns>Whether the cluster may have tables.</returns>
+    public static async Task<bool> WarnOfTables(VerbContext context)
     {
         const string Advice = "An export of keys does not include tables. Export them to another file with --all-tables.";
         try
         {
             using var cluster = await TableClient.Open(context, TimeSpan.Zero);
-            if (await cluster.List() is not { Count: > 0 } names) return;
+            if (await cluster.List() is not { Count: > 0 } names) return false;
             HttpVerb.Remark(
                 $"warning: the cluster has {ProgressLine.Count(names.Count, "DynamoDB table")} "
                 + $"({string.Join(", ", names.Take(NamedInWarning))}{(names.Count > NamedInWarning ? ", ..." : "")}). {Advice}");
@@ -31,6 +32,7 @@ internal sealed class TableExportVerb(VerbContext context, string path, BulkOpti
         {
             HttpVerb.Remark($"warning: the cluster may have DynamoDB tables. {Advice}");
         }
+        return true;
     }
 
     public async Task<int> Run()

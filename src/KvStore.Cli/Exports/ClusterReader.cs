@@ -48,6 +48,10 @@ internal sealed class ClusterReader(KvClient client, RetryPolicy retries, Cancel
         (await client.GetRingAsync()).PartitionCount,
         (partition, after) => _pages.Read(bucket, partition, new StoredRange(after) { Pattern = pattern }));
 
+    /// <summary>Returns whether a bucket holds an event journal, whose events are not keys.</summary>
+    public async Task<bool> HasJournal(BucketDefinition bucket) =>
+        bucket.IsStrong && (await ReadStrong(new BucketKey(bucket.Name, JournalLayout.MarkerKey))).Data is not null;
+
     /// <summary>Returns the rows of a key from a page, or null if the key must be read.</summary>
     public IAsyncEnumerable<FileRow>? Rows(BucketDefinition bucket, StoredKey stored)
     {
@@ -181,20 +185,21 @@ internal sealed class ClusterReader(KvClient client, RetryPolicy retries, Cancel
     /// </summary>
     private async Task<FileRow[]?> StrongRows(BucketKey key)
     {
-        var before = await Read();
+        var before = await ReadStrong(key);
         if (before.Status == StrongStatus.WrongType) return null;
         if (before.Data is not { } value) return [];
         var expiry = await retries.Until(() => client.ReadExpiry(key, cancelled), read => read.Problem);
-        if (await Read() is { Data: not null } after && after.Version == before.Version) return Found(value, expiry.Number);
+        var after = await ReadStrong(key);
+        if (after.Data is not null && after.Version == before.Version) return Found(value, expiry.Number);
         var both = await retries.Until(() => client.ReadWithExpiry(key, cancelled), read => read.Problem);
         if (both.Items is [Reply.Error, _]) return null;
         return both.Items is [Reply.Bytes bytes, Reply.Integer at] ? Found(bytes.Value, at.Value) : [];
 
-        Task<StrongResult> Read() => retries.Until(
-            () => client.Strong(key.Bucket).GetAsync(key.Key, cancelled),
-            read => read.Status == StrongStatus.WrongType ? "" : read.Problem);
-
         FileRow[] Found(ReadOnlyMemory<byte> data, long expiresAt) =>
             [new FileRow(key.Bucket, key.Key, data, Math.Max(0, expiresAt))];
     }
+
+    private Task<StrongResult> ReadStrong(BucketKey key) => retries.Until(
+        () => client.Strong(key.Bucket).GetAsync(key.Key, cancelled),
+        read => read.Status == StrongStatus.WrongType ? "" : read.Problem);
 }

@@ -3,6 +3,7 @@ using KvStore.Client;
 using KvStore.Client.Requests;
 using KvStore.Commands;
 using KvStore.Commands.Strings;
+using KvStore.Commands.Transactions;
 using KvStore.Core.Buckets;
 using KvStore.Core.Calls;
 using KvStore.Core.Identity;
@@ -16,7 +17,7 @@ namespace KvStore.Cli.Exports;
 /// Writes imported rows to the cluster. A write's request id consists of the import's session and the row's line, also after a
 /// resume. The store treats writes with the same id as one, so a write that reached only a failed node does not become a second
 /// sibling when that node returns. Objects are sent as restore batches, as are strings that replace an object, exceed the
-/// limits of an ordinary write, or must not replace a value. Thread-safe.
+/// limits of an ordinary write, are exempt from a default time to live, or must not replace a value. Thread-safe.
 /// </summary>
 internal sealed class ClusterWriter(
     KvClient client, RetryPolicy retries, ulong session, bool keepsExisting, bool isAdmin, CancellationToken cancelled)
@@ -57,6 +58,7 @@ internal sealed class ClusterWriter(
         var rows = entry.Rows;
         if (rows[0].Type != ObjectType.Bytes || !entry.FitsWrites(client.MaxValueBytes)) return await Restore(bucket, entry);
         if (bucket.IsStrong) return await WriteStrong(bucket, entry);
+        if (entry.OverridesTtlOf(bucket)) return await WritePermanent(bucket, entry);
         var found = await _reader.State(bucket, rows[0].Key);
         if (found.Status == ReadStatus.WrongType) return await ReplaceObject(bucket, entry);
         // If this import has already written part of the key, only add to it: a replaced sibling could not be rewritten under the
@@ -101,7 +103,7 @@ internal sealed class ClusterWriter(
             ? null
             : new RestoredPart(entry.ToMembers(), ~session, entry.IsFirst, entry.IsLast);
         var values = new RestoredValue[part is null ? rows.Count : 1];
-        for (var i = 0; i < values.Length; i++) values[i] = new(rows[i].Value, bucket.ExpiryOf(rows[i].ExpiresAt, now));
+        for (var i = 0; i < values.Length; i++) values[i] = new(rows[i].Value, rows[i].ExpiryIn(bucket, now));
         return new RestoredKey(rows[0].Key, [.. values], Version: bucket.IsStrong ? 1u : 0u) { Part = part };
     }
 
@@ -118,6 +120,24 @@ internal sealed class ClusterWriter(
         var result = await retries.Until(
             () => client.Invoke(key, write, cancelled), done => done.Status == ObjectStatus.WrongType ? "" : done.Problem);
         return result is { IsDone: true, Value: Reply.Integer { Value: 1 } };
+    }
+
+    /// <summary>Writes strings without the bucket's default time to live, which an ordinary write would apply.</summary>
+    private async Task<bool> WritePermanent(BucketDefinition bucket, ImportEntry entry)
+    {
+        if (isAdmin) return await Restore(bucket, entry);
+
+        // The plan refuses siblings and --keep-existing. A resumed import keeps a key that was written since it began.
+        if (keepsExisting) return false;
+        var row = entry.Rows.Single();
+        var write = Transaction.Of(
+            [], [new Invocation("SET", [row.Key.Memory, row.Value]), new Invocation("PERSIST", [row.Key.Memory])]);
+        await retries.Until(
+            () => client.Invoke(new BucketKey(bucket.Name, row.Key), write, FirstError, cancelled),
+            done => done.IsDone ? done.Value ?? "" : done.Problem);
+        return true;
+
+        static string? FirstError(Reply reply) => (reply as Reply.List)?.Items.OfType<Reply.Error>().FirstOrDefault()?.Text;
     }
 
     private async Task<bool> WriteStrong(BucketDefinition bucket, ImportEntry entry)

@@ -104,9 +104,11 @@ internal sealed class Export(
         }
         var values = 0L;
         var bytes = 0L;
+        var hasDefaultTtl = buckets[_place.Bucket].DefaultTtl is not null;
         await foreach (var row in key.Rows)
         {
-            output.Write(row);
+            // An import would give the default time to live to a row that says nothing about its expiry.
+            output.Write(hasDefaultTtl && row.ExpiresAt == 0 ? row with { IsPermanent = true } : row);
             values += row.Values;
             bytes += row.Bytes;
             if (row.Sibling > 1 && progress.IsDue)

@@ -1,4 +1,5 @@
 using KvStore.Cli.Rows;
+using KvStore.Core.Buckets;
 using KvStore.Core.Identity;
 using KvStore.Core.Objects;
 using KvStore.Core.Replication;
@@ -34,6 +35,9 @@ internal sealed record ImportEntry(BucketName Bucket, IReadOnlyList<FileRow> Row
         : Rows.Max(row => row.Type == ObjectType.Bytes
             ? row.Value.Length
             : row.Members.Select(member => Math.Max(member.Name.Length, member.Value.Length)).DefaultIfEmpty().Max());
+
+    /// <summary>Whether an ordinary write to the bucket would give an expiry to a row that must have none.</summary>
+    public bool OverridesTtlOf(BucketDefinition bucket) => bucket.DefaultTtl is not null && Rows.Any(row => row.IsPermanent);
 
     /// <summary>Whether ordinary writes can store its strings, given the cluster's limit on a value.</summary>
     public bool FitsWrites(int maxValueBytes) => LargestValue <= maxValueBytes && Rows.Count <= WriteLimits.MaxSiblings

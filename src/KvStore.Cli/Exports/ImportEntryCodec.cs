@@ -26,6 +26,7 @@ internal static class ImportEntryCodec
             fields.Count(row.ExpiresAt);
             fields.Count((int)row.Type);
             fields.Count(row.Line);
+            fields.Count(row.IsPermanent ? 1 : 0);
         }
         return fields.Written;
     }
@@ -42,7 +43,7 @@ internal static class ImportEntryCodec
                 members[m] = new Member(fields.Bytes(), fields.Bytes()) { ExpiresAt = (long)fields.Number() };
             rows[i] = new FileRow(bucket, key, fields.Bytes(), (long)fields.Number())
             {
-                Members = members, Type = (ObjectType)fields.Count(), Line = fields.Count(),
+                Members = members, Type = (ObjectType)fields.Count(), Line = fields.Count(), IsPermanent = fields.Count() == 1,
             };
         }
         return new ImportEntry(bucket, rows);

@@ -277,7 +277,10 @@ internal sealed class ImportPlan(Stream file, ImportOptions options, ImportTarge
         if (before.Type != row.Type)
             return $"The key is a {before.Type.Name()} in the row before, and a {row.Type.Name()} here. Keep one.";
         if (row.Type != ObjectType.Bytes)
-            return before.ExpiresAt == row.ExpiresAt ? null : $"A {row.Type.Name()} has one expiry. Give all its rows the same.";
+        {
+            var hasSameExpiry = before.ExpiresAt == row.ExpiresAt && before.IsPermanent == row.IsPermanent;
+            return hasSameExpiry ? null : $"A {row.Type.Name()} has one expiry. Give all its rows the same.";
+        }
         var isFull = rows.Count == RestoreBatch.MaxValues || row.Key.Length + bytes + row.Bytes > RestoreBatch.MaxPerKey;
         return isFull && !options.TakesLatestSibling
             ? $"A key can have at most {RestoreBatch.MaxValues} siblings, with {RestoreBatch.MaxPerKey:N0} bytes in total. "
@@ -341,6 +344,10 @@ internal sealed class ImportPlan(Stream file, ImportOptions options, ImportTarge
             return $"Account '{name}' may not write this key. Use another account, or --match.";
         if (options.KeepsExisting && first.Type == ObjectType.Bytes && entry.Rows.Count > 1)
             return "Only an admin can import siblings with --keep-existing. Use another account, or --latest-sibling.";
+        var overridesTtl = target.Bucket(entry.Bucket) is { } bucket && entry.OverridesTtlOf(bucket);
+        if (overridesTtl && first.Type == ObjectType.Bytes && (options.KeepsExisting || entry.Rows.Count > 1))
+            return "Only an admin can import a value that never expires with siblings or with --keep-existing, "
+                + "because the bucket has a default time to live. Use another account.";
         return first.Type == ObjectType.Bytes && entry.FitsWrites(target.WriteLimit)
             ? null
             : "Only an admin can import an object, or a value beyond the limits of a write. Use another account.";

@@ -24,6 +24,9 @@ internal sealed record FileRow(BucketName? Bucket, Key Key, ReadOnlyMemory<byte>
 
     public ObjectType Type { get; init; }
 
+    /// <summary>Whether the row has no expiry, and is exempt from its bucket's default time to live.</summary>
+    public bool IsPermanent { get; init; }
+
     /// <summary>The members, which replace the value for all types except strings.</summary>
     public IReadOnlyList<Member> Members { get; init; } = [];
 
@@ -56,6 +59,9 @@ internal sealed record FileRow(BucketName? Bucket, Key Key, ReadOnlyMemory<byte>
             && int.TryParse(digits, NumberStyles.None, CultureInfo.InvariantCulture, out var number) && BucketOf(number) == bucket
             ? number
         : null;
+
+    /// <summary>Returns the expiry that the row gets if it is written to a bucket now; 0 for none.</summary>
+    public long ExpiryIn(BucketDefinition bucket, long now) => IsPermanent ? 0 : bucket.ExpiryOf(ExpiresAt, now);
 
     /// <summary>Splits members into copies of this row of about <c>maxBytes</c> each. A larger member gets its own row.</summary>
     public IEnumerable<FileRow> With(IEnumerable<Member> members, int maxBytes)

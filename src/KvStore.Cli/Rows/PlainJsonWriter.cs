@@ -32,7 +32,7 @@ internal static class PlainJsonWriter
             json.WriteString(KeyField, row.Key.Span);
             json.WriteString(ValueField, row.Value.Span);
             json.WriteString(TypeField, StringType);
-            if (row.ExpiresAt != 0) json.WriteString(ExpiryField, RowCells.Instant(row.ExpiresAt));
+            if (RowCells.ExpiryText(row) is { } expiry) json.WriteString(ExpiryField, expiry);
             json.WriteEndObject();
         }
         output.Write("\n"u8);

@@ -11,7 +11,7 @@ namespace KvStore.Cli.Rows;
 /// <summary>The text cells of a row, common to CSV and JSON. A missing column is null.</summary>
 internal sealed partial class RowCells
 {
-    private const string Base64 = "base64", Apostrophe = "apostrophe";
+    private const string Base64 = "base64", Apostrophe = "apostrophe", Never = "never";
 
     /// <summary>The expiry of a key that expired while it was being dumped.</summary>
     private const long Expired = 1;
@@ -46,7 +46,7 @@ internal sealed partial class RowCells
         {
             [Column.Bucket] = Guarded(bucket, forSpreadsheet),
             [Column.Type] = row.Type.Name(),
-            [Column.ExpiresAt] = row.ExpiresAt == 0 ? null : Guarded(Instant(row.ExpiresAt), forSpreadsheet),
+            [Column.ExpiresAt] = ExpiryText(row) is { } expiry ? Guarded(expiry, forSpreadsheet) : null,
             [Column.Sibling] = row.Sibling == 0 ? null : $"{row.Sibling}",
             [Column.Export] = row.Mark == StreamMark.None ? null : row.Mark.ToString().ToLowerInvariant(),
         };
@@ -72,6 +72,7 @@ internal sealed partial class RowCells
             Database = database,
             Mark = Mark(),
             Type = type,
+            IsPermanent = !isGone && IsNever(Word(Column.ExpiresAt)),
             Members = type == ObjectType.Bytes ? [] : Members(type),
         };
     }
@@ -104,6 +105,15 @@ internal sealed partial class RowCells
         forSpreadsheet && SpreadsheetText.NeedsApostrophe(text) ? $"'{text}" : text;
 
     private static string Unguarded(string text) => text.StartsWith('\'') ? text[1..] : text;
+
+    /// <summary>Returns the text of the column expires_at, or null if it is empty.</summary>
+    public static string? ExpiryText(FileRow row)
+    {
+        if (row.IsPermanent) return Never;
+        return row.ExpiresAt == 0 ? null : Instant(row.ExpiresAt);
+    }
+
+    private static bool IsNever(string? word) => Never.Equals(word, StringComparison.OrdinalIgnoreCase);
 
     /// <summary>Formats an expiry time. A client can set one beyond the year 9999, which is written as a number.</summary>
     public static string Instant(long milliseconds) => milliseconds > LastInstant
@@ -183,6 +193,7 @@ internal sealed partial class RowCells
     private long Expiry(long now) => (Word(Column.ExpiresAt), Word(Column.Ttl)) switch
     {
         (null, null or "-1") => 0,
+        (var at, null) when IsNever(at) => 0,
         (null, "0" or "-2") when IsDump => Expired,
         (null, { } ttl)
             when IsDump && decimal.TryParse(ttl, NumberStyles.AllowDecimalPoint, CultureInfo.InvariantCulture, out var left)
@@ -195,7 +206,7 @@ internal sealed partial class RowCells
             Instant(at)
             ?? throw Wrong(
                 Column.ExpiresAt,
-                "must be a time with its zone, such as 2030-01-31T12:00:00Z, or seconds or milliseconds since 1970"),
+                "must be a time with its zone, such as 2030-01-31T12:00:00Z, or seconds or milliseconds since 1970, or never"),
         _ => throw new BadRowException("There are both expires_at and ttl. Keep one."),
     };
 

@@ -38,6 +38,18 @@ public sealed class RestrictedAccountSpec(AccountsFixture node) : IClassFixture<
     }
 
     [Fact]
+    public async Task A_writer_imports_a_permanent_string_into_a_bucket_with_a_default_time_to_live()
+    {
+        Assert.Equal(ExitCode.Done, (await Kv("admin", "bucket create sessions --ttl 3600")).Code);
+        await File.WriteAllTextAsync(_file, """{"bucket":"sessions","key":"a","value":"1","expires_at":"never"}""");
+
+        await Expect(ExitCode.Failed, "Only an admin", "writer", $"import {_file} --keep-existing");
+        await Expect(ExitCode.Done, "1 key", "writer", $"import {_file}");
+
+        Assert.Equal(":-1\r\n", Redis("KV.USE sessions", "TTL a"));
+    }
+
+    [Fact]
     public async Task A_writer_imports_a_string_over_an_object_and_can_skip_the_keys_of_others()
     {
         Redis("HSET own:object field 1");

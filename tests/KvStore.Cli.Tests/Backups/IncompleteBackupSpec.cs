@@ -1,3 +1,7 @@
+using KvStore.Cli.Nodes;
+using KvStore.Client;
+using KvStore.Core.Identity;
+using KvStore.Core.Journals;
 using KvStore.Data.Backups;
 using KvStore.Storage.Vfs;
 
@@ -55,5 +59,35 @@ public sealed class IncompleteBackupSpec
 
         await node.Kv(export, ExitCode.Unknown);
         await node.Kv($"{export} --bucket default");
+    }
+
+    [Fact]
+    public async Task An_export_of_everything_is_incomplete_without_the_tables()
+    {
+        await using var node = await CommandNode.Start();
+        var export = $"export {node.PathOf("all.jsonl")} --overwrite";
+        await File.WriteAllTextAsync(node.PathOf("items.json"), """{"Item":{"id":{"S":"1"}}}""");
+        await node.Kv($"import {node.PathOf("items.json")} --table orders --partition-key id:S");
+
+        await node.Kv(export, ExitCode.Unknown);
+        await node.Kv($"{export} --bucket default");
+        await node.Kv($"{export} --match *");
+    }
+
+    [Fact]
+    public async Task An_export_of_a_whole_bucket_is_incomplete_without_its_journal()
+    {
+        await using var node = await CommandNode.Start();
+        var export = $"export {node.PathOf("all.jsonl")} --overwrite";
+        await node.Kv("bucket create journal --policy strong");
+        await node.Kv(export);
+        await using var client = await DataAccess.Connect(node.AsContext(), KvClientOptions.Default.RequestTimeout);
+        var marked = await client.Strong(BucketName.Create("journal"))
+            .WriteAsync(JournalLayout.MarkerKey, "1"u8.ToArray(), new StrongPutOptions());
+        Assert.True(marked.IsDone, marked.Problem);
+
+        await node.Kv(export, ExitCode.Unknown);
+        await node.Kv($"{export} --bucket journal", ExitCode.Unknown);
+        await node.Kv($"{export} --match *");
     }
 }
