@@ -25,8 +25,8 @@ internal static class ContinuousBackup
         {
             using var writer = Destinations.OpenWriter(destination, endpoints.Cluster, follows: true, context.Cancelled);
             if (writer.Folder.IsLocal) folder ??= new FollowedFolder(writer.Folder.Path);
-            if (asks && name is null) await Confirm(writer, options.Keep, context.Cancelled);
             await using var source = new HttpBackupSource(endpoints, writer.Folder);
+            if (asks && name is null) await Confirm(source, writer, options.Keep, context.Cancelled);
             name ??= await ChooseName(context, writer, FollowOptions.ReaderPrefix + source.Holder);
             try
             {
@@ -112,12 +112,31 @@ internal static class ContinuousBackup
             + $"To end the original, run {Installation.Kv} backup {catalog.Reader} --stop");
     }
 
-    private static async Task Confirm(BackupWriter writer, TimeSpan keep, CancellationToken cancelled)
+    private static async Task Confirm(HttpBackupSource source, BackupWriter writer, TimeSpan keep, CancellationToken cancelled)
     {
-        var old = writer.Surplus(keep: 0, DateTimeOffset.UtcNow - keep, hasSure: true).Select(backup => backup.Name).ToList();
+        var cutoff = new KeepRule(1, keep).CutoffAt(await ClusterTime(source, cancelled));
+        var old = writer.Surplus(keep: 0, cutoff, hasSure: true).Select(backup => backup.Name).ToList();
         if (old.Count == 0) return;
         HttpVerb.Remark($"These backups are older than --keep, and will be removed permanently: {string.Join(", ", old)}");
         await Confirmation.Require(cancelled);
+    }
+
+    /// <summary>Returns the median of the nodes' clocks, or this machine's time if no node replies.</summary>
+    private static async Task<DateTimeOffset> ClusterTime(HttpBackupSource source, CancellationToken cancelled)
+    {
+        List<DateTimeOffset> clocks = [];
+        foreach (var node in await source.Members(cancelled))
+        {
+            try
+            {
+                clocks.Add((await source.Position(node, cancelled)).Time);
+            }
+            catch (NodeUnavailableException)
+            {
+                // The follower reports the node.
+            }
+        }
+        return clocks.Count == 0 ? DateTimeOffset.UtcNow : Moment.Median(clocks, DateTimeOffset.UtcNow);
     }
 
     private static void Log(string message) => HttpVerb.Remark($"{TimelineReport.Text(DateTimeOffset.UtcNow)} {message}");

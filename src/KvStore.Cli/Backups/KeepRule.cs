@@ -8,7 +8,11 @@ internal sealed record KeepRule(int Count, TimeSpan? Age = null)
 {
     public static KeepRule All { get; } = new(int.MaxValue);
 
-    public DateTimeOffset? Cutoff => DateTimeOffset.UtcNow - Age;
+    /// <summary>
+    /// Returns the time from which backups stay. As in a continuous backup, it counts back from the earlier of the cluster's time
+    /// and this machine's, so that a clock that jumps ahead removes nothing.
+    /// </summary>
+    public DateTimeOffset? CutoffAt(DateTimeOffset clusterTime) => new[] { clusterTime, DateTimeOffset.UtcNow }.Min() - Age;
 
     /// <summary>Parses text such as <c>3</c>, <c>90m</c> or <c>7d</c>. Returns null if it is invalid.</summary>
     public static KeepRule? Parse(string text)

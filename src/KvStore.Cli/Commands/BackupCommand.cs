@@ -143,7 +143,7 @@ internal sealed class BackupCommand
 
     private static async Task<bool> MayRemove(BackupWriter writer, KeepRule keep, BackupManifest made)
     {
-        var surplus = writer.Surplus(keep.Count, keep.Cutoff)
+        var surplus = writer.Surplus(keep.Count, keep.CutoffAt(made.Time))
             .Select(old => $"  {old.Name}: {BackupReport.ContentsOf(old.Manifest).Describe()}").ToList();
         if (surplus.Count == 0) return true;
         HttpVerb.Remark(
@@ -164,7 +164,7 @@ internal sealed class BackupCommand
         {
             var keep = KeepOf(parsed) ?? KeepRule.All;
             if (Confirmation.IsNeeded(parsed, _yes) && !await MayRemove(writer, keep, made)) keep = KeepRule.All;
-            var (removed, inUse, unreadable) = writer.Prune(keep.Count, keep.Cutoff);
+            var (removed, inUse, unreadable) = writer.Prune(keep.Count, keep.CutoffAt(made.Time));
             foreach (var name in inUse)
                 HttpVerb.Remark($"backup {name} was not removed: it is being restored or verified. The next --keep tries again.");
             foreach (var name in unreadable)

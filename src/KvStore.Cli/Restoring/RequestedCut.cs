@@ -21,7 +21,7 @@ internal static class RequestedCut
     {
         if (catalog.LastRestorable is not { } last) return null;
         var isSuperseded = folder.TryRead(folder.Find(null), out var newest, out _)
-            && catalog.Bases.All(one => one.Backup != newest.Name) && (newest.Cut?.Time ?? newest.BegunAt) > last.Time;
+            && catalog.Bases.All(one => one.Backup != newest.Name) && newest.Time > last.Time;
         return isSuperseded ? null : last.Time.ToLocalTime();
     }
 }

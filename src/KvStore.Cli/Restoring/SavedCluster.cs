@@ -14,7 +14,7 @@ internal sealed class SavedCluster(BackupManifest manifest, Func<NodeCopy, LsmSt
     public DateTimeOffset? At { get; init; }
 
     /// <summary>The time that the disks show. A backup's cut is later than its start.</summary>
-    public DateTimeOffset Time => At ?? manifest.Cut?.Time ?? manifest.BegunAt;
+    public DateTimeOffset Time => At ?? manifest.Time;
 
     /// <inheritdoc cref="ReplayOptions.IsSingleThreaded"/>
     public bool IsSingleThreaded { get; init; }

@@ -27,6 +27,10 @@ internal sealed record BackupManifest(
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public Moment? Cut { get; init; }
 
+    /// <summary>Its time on the nodes' clocks. A backup without a cut has only the time of the machine that made it.</summary>
+    [JsonIgnore]
+    public DateTimeOffset Time => Cut?.Time ?? BegunAt;
+
     /// <summary>The files that it needs, each once.</summary>
     [JsonIgnore]
     public IEnumerable<BackupFile> Files => Copies.SelectMany(copy => copy.AllFiles).DistinctBy(file => file.StoredAs);

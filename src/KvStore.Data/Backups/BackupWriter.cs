@@ -239,7 +239,9 @@ internal sealed class BackupWriter : IDisposable
             // Opening reads only the newest manifests, and another cluster's backup must never be removed.
             RequireCluster(manifest.Ring.Cluster);
             var isSure = manifest.Doubts.Count == 0;
-            if (keep-- > 0 || manifest.BegunAt >= cutoff || bases.Contains(name) || (isSure && !hasSure)) hasSure |= isSure;
+            // The clock that set BegunAt may have been slow. A bulk import has the cut of an earlier backup.
+            var isRecent = manifest.Time >= cutoff || manifest.BegunAt >= cutoff;
+            if (keep-- > 0 || isRecent || bases.Contains(name) || (isSure && !hasSure)) hasSure |= isSure;
             else yield return (name, manifest);
         }
     }

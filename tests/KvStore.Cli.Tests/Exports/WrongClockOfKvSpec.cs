@@ -1,4 +1,5 @@
 using KvStore.Cli.Backups;
+using KvStore.Data.Backups;
 
 namespace KvStore.Cli.Exports;
 
@@ -29,6 +30,21 @@ public sealed class WrongClockOfKvSpec
             Assert.Matches(OneHour, node.Ask("default", "TTL session"));
             Assert.Matches(OneHour, node.Ask("default", "TTL cart"));
         }
+    }
+
+    [Fact]
+    public async Task A_clock_that_has_jumped_ahead_removes_no_recent_backup()
+    {
+        await using var node = await CommandNode.StartWith(WrongWallClock.AheadBy(hours: -10));
+        await node.Kv($"backup {node.PathOf("backups")}");
+        var folder = BackupFolder.Open(node.PathOf("backups"));
+        var first = folder.Read();
+        var beforeTheJump = first with { BegunAt = first.BegunAt.AddHours(-10) };
+        await File.WriteAllBytesAsync(folder.ManifestPath(first.Name), ManifestFile.Write(beforeTheJump));
+
+        await node.Kv($"backup {folder.Path} --keep 1h --yes");
+
+        Assert.Equal(2, folder.Names().Count);
     }
 
     [Fact]
