@@ -70,7 +70,6 @@ public sealed class UpgradeSpec : IAsyncLifetime
 
         (await Programs.Kv("verify", backup)).EnsureSuccess("kv verify");
         (await _cluster.Kv("restore", backup, "--with-caches")).EnsureSuccess("kv restore");
-        if (stored.HasAccounts) (await _cluster.Kv("restore", backup, "--accounts", "--yes")).EnsureSuccess("kv restore");
 
         await ValuesAre(stored.Answers);
         if (!stored.HasAccounts) return;

@@ -69,6 +69,10 @@ internal sealed class RestoreCommand
     {
         Description = "restore the accounts and revoked certificates, and no keys",
     };
+    private readonly Option<bool> _withoutAccounts = new("--without-accounts")
+    {
+        Description = "in a full restore, leave out the accounts and revoked certificates",
+    };
     private readonly Option<bool> _caches = new("--with-caches")
     {
         Description = "in a full restore, also restore the keys of buckets that evict",
@@ -83,8 +87,8 @@ internal sealed class RestoreCommand
 
     private Option[] Options =>
     [
-        _list, _backup, _at, _buckets, _tables, _keys, _hex, _match, _as, _accounts, _merge, _replace, _scratch, _dryRun,
-        _yes, _risk, _caches, _withoutExpiry, _skipSpace, _physical.PlanFile, _physical.Addresses,
+        _list, _backup, _at, _buckets, _tables, _keys, _hex, _match, _as, _accounts, _withoutAccounts, _merge, _replace,
+        _scratch, _dryRun, _yes, _risk, _caches, _withoutExpiry, _skipSpace, _physical.PlanFile, _physical.Addresses,
     ];
 
     public static Command Create()
@@ -190,6 +194,7 @@ internal sealed class RestoreCommand
         {
             NeedsEmptyTarget = (hasTime || selection.As is not null) && !merges,
             SkipsSpaceCheck = parsed.GetValue(_skipSpace),
+            SkipsAccounts = parsed.GetValue(_withoutAccounts),
         };
         if (parsed.GetValue(_list) && Options.Count(one => parsed.GetResult(one) is { Implicit: false }) > 1)
             throw Usage("--list restores nothing, so it takes no option of a restore.");
@@ -197,6 +202,7 @@ internal sealed class RestoreCommand
         if (parsed.GetValue(_accounts)
             && request is not { Replaces: false, AcceptsRisk: false, Selection: { IsWhole: true, TakesCaches: false } })
             throw Usage("--accounts restores no keys, so it takes no option that refers to them.");
+        if (request.SkipsAccounts && parsed.GetValue(_accounts)) throw Usage("Give either --accounts or --without-accounts.");
         if (selection.IsWhole && (request.Replaces || merges))
             throw Usage($"{(merges ? "--merge" : "--replace")} needs --bucket, --table, --key or --match.");
         if (selection.IsWhole && selection.DropsExpiry)

@@ -9,13 +9,14 @@ using KvStore.Wire;
 namespace KvStore.Cli.Restoring;
 
 /// <summary>
-/// kv restore --accounts: adds a backup's accounts and revoked certificates to the cluster, in one change. It restores no keys,
-/// because the change can revoke the login that a restore of keys would need.
+/// Adds a backup's accounts and revoked certificates to the cluster, in one change. That change must be the last request of a
+/// restore, because it can revoke the restore's own login.
 /// </summary>
 internal static class AccountsRestore
 {
     private const string Route = "/v1/restore/accounts";
 
+    /// <summary>Runs kv restore --accounts.</summary>
     public static async Task<int> Run(BackupManifest manifest, RestoreRequest request, VerbContext context)
     {
         var saved = manifest.Ring.Accounts;
@@ -23,16 +24,13 @@ internal static class AccountsRestore
             throw new CliException(
                 ExitCode.Failed,
                 $"backup {manifest.Name} has no accounts; nothing was changed. --backup NAME chooses another backup.");
-        var body = WireCodec.EncodeAccounts(saved);
-        var (endpoint, _) = await context.Cluster.AnyNode(context.Cancelled);
-        using var node = endpoint;
-        var plan = await node.Send(HttpMethod.Post, $"{Route}/plan", new ByteArrayContent(body), context.Cancelled);
+        var plan = await Plan(manifest, context);
         var warnings = Show(manifest, plan, context.WantsJson ? Console.Error : Console.Out);
         if (request.IsDryRun) return End("planned", "nothing was changed (--dry-run)", answer: null);
         if (!request.IsConfirmed) await Confirmation.Require(context.Cancelled);
         try
         {
-            var answer = await node.Send(HttpMethod.Post, Route, new ByteArrayContent(body), context.Cancelled);
+            var answer = await Apply(manifest, context);
             return End("done", $"done: the accounts are restored, from ring {answer.Text("epoch")} on", answer);
         }
         catch (OperationCanceledException)
@@ -59,8 +57,14 @@ internal static class AccountsRestore
         }
     }
 
+    /// <summary>Returns what would happen to each account. It changes nothing.</summary>
+    public static Task<JsonElement> Plan(BackupManifest manifest, VerbContext context) =>
+        Post($"{Route}/plan", manifest, context);
+
+    public static Task<JsonElement> Apply(BackupManifest manifest, VerbContext context) => Post(Route, manifest, context);
+
     /// <summary>Prints the plan and its warnings, and returns the warnings.</summary>
-    private static List<string> Show(BackupManifest manifest, JsonElement plan, TextWriter output)
+    public static List<string> Show(BackupManifest manifest, JsonElement plan, TextWriter output)
     {
         var saved = manifest.Ring.Accounts;
         output.WriteLine(
@@ -80,5 +84,12 @@ internal static class AccountsRestore
                 "the account default is restricted or disabled in the backup. Afterwards, log in with one of its admins.");
         foreach (var warning in warnings) HttpVerb.Remark($"warning: {warning}");
         return warnings;
+    }
+
+    private static async Task<JsonElement> Post(string path, BackupManifest manifest, VerbContext context)
+    {
+        using var node = (await context.Cluster.AnyNode(context.Cancelled)).Endpoint;
+        var body = new ByteArrayContent(WireCodec.EncodeAccounts(manifest.Ring.Accounts));
+        return await node.Send(HttpMethod.Post, path, body, context.Cancelled);
     }
 }

@@ -9,8 +9,10 @@ namespace KvStore.Cli.Restoring;
 /// Prints the plan and the result of kv restore. With --json, the plan goes to stderr and one object to stdout.
 /// </summary>
 internal sealed class RestoreReport(
-    SavedCluster saved, RestoreSelection selection, RestorePlan plan, BackupSurvey survey, bool wantsJson)
+    SavedCluster saved, RestoreSelection selection, RestorePlan plan, BackupSurvey survey, AccountsStep accounts, bool wantsJson)
 {
+    private List<string> _accountWarnings = [];
+
     /// <summary>They are printed when they are found, and repeated in the JSON.</summary>
     public IReadOnlyList<string> SpaceWarnings { get; set; } = [];
 
@@ -49,7 +51,8 @@ internal sealed class RestoreReport(
             output.WriteLine($"bucket {selection.TargetOf(bucket)} {journal.Action}");
         if (survey.Tables.Definitions.Count is > 0 and var tables)
             output.WriteLine($"DynamoDB tables: {tables}. Their items are counted as the keys of bucket {TableBucket.Name}");
-        if (request.Selection.IsWhole && !Manifest.Ring.Accounts.IsEmpty)
+        _accountWarnings = accounts.Show(output);
+        if (request.SkipsAccounts && !Manifest.Ring.Accounts.IsEmpty)
             output.WriteLine("the backup's accounts and revoked certificates are left out. --accounts restores them");
         if (selection.IsWhole || (request.NeedsEmptyTarget && (selection.TakesEveryKey || survey.Tables.Definitions.Count > 0)))
             return;
@@ -58,30 +61,31 @@ internal sealed class RestoreReport(
             : "existing values are kept. --replace overwrites them with those in the backup");
     }
 
-    public int Planned() => End("planned", [], "nothing was changed (--dry-run)");
+    public void Planned() => End("planned", [], "nothing was changed (--dry-run)");
 
-    public int DoneBefore() => End(
+    public void DoneBefore() => End(
         "done", [],
         $"this cluster was restored from backup {Manifest.Name} already; nothing was changed. "
         + "--bucket, --key or --match restore keys that were changed or deleted since");
 
-    public int Done(Dictionary<BucketName, OutcomeCounts> outcomes, TimeSpan took)
+    public void Done(Dictionary<BucketName, OutcomeCounts> outcomes, TimeSpan took)
     {
         var all = Sum(outcomes);
         var expired = survey.Keys > all.All ? $", {survey.Keys - all.All} expired meanwhile" : "";
-        return End(
+        var withAccounts = accounts.IsDone ? ". The accounts and revoked certificates are restored" : "";
+        End(
             "done", outcomes,
-            $"done in {took.TotalSeconds:0.0} s: {all.Restored} restored, {all.Replaced} replaced, {all.Kept} kept{expired}");
+            $"done in {took.TotalSeconds:0.0} s: {all.Restored} restored, {all.Replaced} replaced, {all.Kept} kept{expired}"
+            + withAccounts);
     }
 
     private static OutcomeCounts Sum(Dictionary<BucketName, OutcomeCounts> outcomes) =>
         outcomes.Values.Aggregate(default(OutcomeCounts), (sum, more) => sum.Plus(more));
 
-    private int End(string outcome, Dictionary<BucketName, OutcomeCounts> outcomes, string message)
+    private void End(string outcome, Dictionary<BucketName, OutcomeCounts> outcomes, string message)
     {
         if (wantsJson) WriteJson(outcome, outcomes, message);
         else Console.WriteLine(message);
-        return ExitCode.Done;
     }
 
     private void WriteJson(string outcome, Dictionary<BucketName, OutcomeCounts> outcomes, string message) => Json.Write(new
@@ -100,6 +104,7 @@ internal sealed class RestoreReport(
         restored = Sum(outcomes).Restored,
         replaced = Sum(outcomes).Replaced,
         kept = Sum(outcomes).Kept,
+        accounts_restored = accounts.IsDone,
         buckets = plan.Buckets.Select(bucket => new
         {
             name = bucket.Name.Value,
@@ -111,6 +116,6 @@ internal sealed class RestoreReport(
             kept = outcomes.GetValueOrDefault(bucket.Name).Kept,
             journal_rows = survey.Journals.GetValueOrDefault(bucket.Name) is { IsWritten: true } journal ? journal.Rows : 0,
         }),
-        warnings = Warnings.Concat(SpaceWarnings),
+        warnings = Warnings.Concat(SpaceWarnings).Concat(_accountWarnings),
     });
 }

@@ -16,6 +16,8 @@ internal sealed record RestoreRequest(
     public bool NeedsEmptyTarget { get; init; }
 
     public bool SkipsSpaceCheck { get; init; }
+
+    public bool SkipsAccounts { get; init; }
 }
 
 /// <summary>
@@ -46,8 +48,13 @@ internal sealed class RestoreRun(SavedCluster saved, TargetCluster target, Resto
         var expiryTime = Selection.DropsExpiry ? saved.Time : target.Time;
         using var backup = new MergedBackup(saved, Selection, expiryTime.ToUnixTimeMilliseconds());
         var survey = new BackupSurvey(backup, Selection);
+        var hasFinishedBefore = state.Note is { } note && note.IsOf(Manifest) && note.Next == Manifest.Ring.PartitionCount;
+        var accounts = await AccountsStep.Plan(Manifest, request, _work.IsRepeat || hasFinishedBefore, context);
         if (plan.From == Manifest.Ring.PartitionCount)
-            return new RestoreReport(saved, Selection, plan, survey, context.WantsJson).DoneBefore();
+        {
+            new RestoreReport(saved, Selection, plan, survey, accounts, context.WantsJson).DoneBefore();
+            return await accounts.Run();
+        }
 
         var parts = Selection.PartsOf(Manifest.Ring).Where(part => part.Partition.Value >= plan.From).ToList();
         Read(parts, survey);
@@ -55,7 +62,7 @@ internal sealed class RestoreRun(SavedCluster saved, TargetCluster target, Resto
         parts.RemoveAll(part => !plan.Buckets.Contains(part.Bucket));
         // A resumed run that has restored keys has finished its journals and tables. It does not read the catalogue.
         if (plan.From > 0) survey.Journals.Clear();
-        var report = new RestoreReport(saved, Selection, plan, survey, context.WantsJson);
+        var report = new RestoreReport(saved, Selection, plan, survey, accounts, context.WantsJson);
         report.Warn();
         Check(survey, state);
         await CheckEmpty(survey, state.Ring);
@@ -66,7 +73,11 @@ internal sealed class RestoreRun(SavedCluster saved, TargetCluster target, Resto
         await checks.CheckTableCount(survey.Tables);
         report.SpaceWarnings = await checks.CheckSpace(changedRing, parts, backup, survey);
         report.ShowPlan(state.Ring.Cluster, request);
-        if (request.IsDryRun) return report.Planned();
+        if (request.IsDryRun)
+        {
+            report.Planned();
+            return ExitCode.Done;
+        }
         // The cluster may be in use by now. A script that repeats a full restore has no --yes, and must not wait.
         var repeatsFinishedRestore = state.HasKeys && state.Note?.Next == Manifest.Ring.PartitionCount;
         var needsConfirmation = !Selection.IsWhole || (repeatsFinishedRestore && Confirmation.IsAtTerminal);
@@ -76,9 +87,18 @@ internal sealed class RestoreRun(SavedCluster saved, TargetCluster target, Resto
         if (plan.Changes.Count > 0) await CheckPlanHolds(plan, state, survey);
 
         var began = Stopwatch.GetTimestamp();
+        var outcomes = await WriteOrExplain(plan, parts, backup, survey);
+        var exitCode = await accounts.Run();
+        report.Done(outcomes, Stopwatch.GetElapsedTime(began));
+        return exitCode;
+    }
+
+    private async Task<Dictionary<BucketName, OutcomeCounts>> WriteOrExplain(
+        RestorePlan plan, List<BackupPart> parts, MergedBackup backup, BackupSurvey survey)
+    {
         try
         {
-            return report.Done(await Write(plan, parts, backup, survey), Stopwatch.GetElapsedTime(began));
+            return await Write(plan, parts, backup, survey);
         }
         catch (Exception problem) when (problem is CliException or DamagedCopyException or OperationCanceledException)
         {

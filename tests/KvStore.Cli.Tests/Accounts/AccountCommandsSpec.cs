@@ -89,6 +89,7 @@ public sealed class AccountCommandsSpec(AccountCommandsSpec.OpenNode node) : ICl
     [InlineData(ExitCode.Usage, "cert revoke --serial 1")]
     [InlineData(ExitCode.Usage, "audit --since yesterday")]
     [InlineData(ExitCode.Usage, "restore folder --accounts --bucket own")]
+    [InlineData(ExitCode.Usage, "restore folder --accounts --without-accounts")]
     [InlineData(ExitCode.Failed, "account create reader --role read --no-password")]
     [InlineData(ExitCode.Failed, "account alter reader --commands +none")]
     [InlineData(ExitCode.Failed, "account alter default --manage-tables")]
@@ -116,7 +117,7 @@ public sealed class AccountCommandsSpec(AccountCommandsSpec.OpenNode node) : ICl
     }
 
     [Fact]
-    public async Task A_backup_holds_the_accounts_and_only_a_restore_that_asks_for_them_brings_them_back()
+    public async Task A_backup_holds_the_accounts_and_they_can_be_restored_apart_from_the_keys()
     {
         var folder = Path.Combine(node.Folder, "backups");
         await node.Create("saved", Rights.Of(Role.Write) with { Keys = new(["a*"]) });
@@ -141,7 +142,8 @@ public sealed class AccountCommandsSpec(AccountCommandsSpec.OpenNode node) : ICl
         await target.InitializeAsync();
         try
         {
-            Assert.Contains("--accounts restores them", (await Kv(target, $"restore {folder}")).Output, StringComparison.Ordinal);
+            var keysOnly = await Kv(target, $"restore {folder} --without-accounts");
+            Assert.Contains("--accounts restores them", keysOnly.Output, StringComparison.Ordinal);
             Assert.Null(target.Node.Ring.Accounts.Find("saved"));
             var batches = await target.Node.Accounts.Audit.Read(100, entry => entry.Action == "restore keys");
             Assert.Equal("bucket=kv.restore", Assert.Single(batches).Detail);

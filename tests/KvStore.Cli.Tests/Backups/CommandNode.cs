@@ -3,6 +3,7 @@ using KvStore.Cli.Accounts;
 using KvStore.Cli.LocalCluster;
 using KvStore.Cli.Nodes;
 using KvStore.Cli.Restoring;
+using KvStore.Core.Accounts;
 using KvStore.Node;
 using KvStore.TestSupport.Redis;
 
@@ -31,6 +32,24 @@ internal sealed class CommandNode(AccountCommandsSpec.OpenNode node) : IAsyncDis
         Assert.True(expected is null || code == expected, $"kv {line}: {output}{errors}");
         return output + errors;
     }
+
+    /// <summary>Runs a command as an account that <see cref="CreateAccount"/> has made.</summary>
+    public async Task<string> KvAs(string account, string line)
+    {
+        Environment.SetEnvironmentVariable("KV_USER", account);
+        Environment.SetEnvironmentVariable("KV_PASSWORD", AccountsFixture.PasswordOf(account));
+        try
+        {
+            return await Kv(line);
+        }
+        finally
+        {
+            Environment.SetEnvironmentVariable("KV_USER", null);
+            Environment.SetEnvironmentVariable("KV_PASSWORD", null);
+        }
+    }
+
+    public Task CreateAccount(string name, Rights rights) => node.Create(name, rights);
 
     public async Task Says(string line, string words) => Assert.Contains(words, await Kv(line), StringComparison.Ordinal);
 

@@ -8,7 +8,7 @@ using Microsoft.AspNetCore.Routing;
 
 namespace KvStore.Listeners.Http.Accounts;
 
-/// <summary>HTTP routes for <c>kv restore --accounts</c>. The body is the backup's catalogue in the binary wire format.</summary>
+/// <summary>HTTP routes for restoring accounts. The body is the backup's catalogue in the binary wire format.</summary>
 internal sealed class AccountRestoreEndpoints(KvNode node)
 {
     /// <summary>More than the largest valid catalogue.</summary>
@@ -31,6 +31,7 @@ internal sealed class AccountRestoreEndpoints(KvNode node)
         return Results.Json(new
         {
             schema = 1,
+            missing = IsMissing(backup, ring.Accounts),
             accounts = backup.Accounts.Select(account => new
             {
                 name = account.Name,
@@ -41,6 +42,15 @@ internal sealed class AccountRestoreEndpoints(KvNode node)
                     account.AccessKeys.Where(key => !AccountResponses.IsUsable(node, key)).Select(key => key.Id),
             }),
         });
+    }
+
+    /// <summary>Returns whether the cluster has none of a backup's revoked certificates, nor an account unchanged.</summary>
+    private static bool IsMissing(AccountCatalogue backup, AccountCatalogue own)
+    {
+        if (backup.Accounts.IsEmpty && backup.Revoked.IsEmpty) return own.IsEmpty;
+        var hasAccount = backup.Accounts.Any(saved => own.Accounts.Contains(saved));
+        var hasRevocation = own.Revoked.IntersectBy(backup.Revoked.Select(saved => saved.Id), revoked => revoked.Id).Any();
+        return !hasAccount && !hasRevocation;
     }
 
     private async Task<IResult> Restore(HttpRequest request)
