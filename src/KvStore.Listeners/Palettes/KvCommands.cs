@@ -37,7 +37,7 @@ internal static class KvCommands
         "anti-entropy", "Show this node's progress in comparing copies.");
 
     public static readonly CommandDefinition Repair = Plain(
-        "repair", "Compare all copies on this node with the other nodes now.");
+        "repair", "Start comparing the copies on this node, and on no other, with their replicas.");
 
     public static readonly CommandDefinition Links = Plain("links", "Show the messages between this node and the others.");
 

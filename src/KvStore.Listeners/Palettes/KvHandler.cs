@@ -23,6 +23,8 @@ internal sealed class KvHandler : CommandHandlerActor
 {
     private const string Staged = "staged: nothing moves yet. 'kv plan' shows what would move, 'kv commit' starts it";
     private const string Committed = "committed: 'kv transfers' and 'kv ring' show the progress";
+    private const string RepairStarted = "started on this node only: 'kv anti-entropy' shows the progress. "
+        + "Outside the console, kv repair covers all nodes and waits for the result";
 
     private readonly PortFailures _failures = PortFailures.Get(Context.System);
     private readonly KvNode _node;
@@ -39,8 +41,7 @@ internal sealed class KvHandler : CommandHandlerActor
         Process(KvCommands.Transfers.Name, _ => Show(() => RingEndpoints.Transfers(node)));
         Process(KvCommands.Hints.Name, _ => Show(() => HealingEndpoints.Hints(node)));
         Process(KvCommands.AntiEntropy.Name, _ => Show(() => HealingEndpoints.AntiEntropy(node)));
-        Process(KvCommands.Repair.Name, _ =>
-            Change(() => HealingEndpoints.Repair(node), "started: 'kv anti-entropy' shows the progress"));
+        Process(KvCommands.Repair.Name, _ => Change(() => HealingEndpoints.Repair(node), RepairStarted));
         Process(KvCommands.Links.Name, _ => Show(() => Task.FromResult(HealingEndpoints.Links(node))));
         Process(KvCommands.Buckets.Name, command => Show(() => BucketEndpoints.List(
             node.Ring, ConsoleAccounts.LoginOf(command).Rights, new KeyCounting(node.Coordinator, () => node.Ring))));

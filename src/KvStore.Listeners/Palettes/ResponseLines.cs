@@ -21,6 +21,7 @@ internal static class ResponseLines
         var body = JsonSerializer.SerializeToElement(((IValueHttpResult)answer).Value, JsonSerializerOptions.Web);
         if (answer is IStatusCodeHttpResult { StatusCode: >= StatusCodes.Status400BadRequest and var status })
             return [ConsoleAccounts.Error(MessageOf(body), isUnknown: status >= StatusCodes.Status500InternalServerError)];
+        if (IsUnconfirmed(body)) return [ConsoleAccounts.Error(MessageOf(body), isUnknown: true)];
         var lines = Lines(body, except).Select(line => new CommandResponse(line, final: false));
         return [.. lines, last.Length > 0 ? new CommandResponse(last) : CommandResponse.Empty];
     }
@@ -43,6 +44,11 @@ internal static class ResponseLines
                 ? TimeoutMiddleware.Words(isRead)
                 : $"{problem.Message} {TimeoutMiddleware.Words(isRead)}",
             isUnknown: !isRead)];
+
+    /// <summary>A completed ring change has a message only if members have not confirmed the change.</summary>
+    private static bool IsUnconfirmed(JsonElement body) =>
+        body.TryGetProperty("outcome", out var outcome) && outcome.ValueEquals("done")
+        && body.TryGetProperty("message", out var message) && message.GetString() is { Length: > 0 };
 
     private static string MessageOf(JsonElement body) =>
         body.TryGetProperty("message", out var message) ? message.ToString() : body.ToString();

@@ -98,6 +98,22 @@ public sealed class KvPaletteSpec() : ActorSpec(TestNodes.ConfigOf(TestNodes.Alo
     }
 
     [Fact]
+    public void A_change_that_a_member_has_not_confirmed_does_not_succeed()
+    {
+        const string message = "These nodes have not confirmed the change: 6f1d.";
+
+        var unconfirmed = ResponseLines.Of(Results.Json(new { outcome = "done", message }), last: "set");
+        var confirmed = ResponseLines.Of(Results.Json(new { outcome = "done", message = "" }), last: "set");
+
+        Assert.Equal(message, Assert.IsType<ErroredCommandResponse>(Assert.Single(unconfirmed)).Msg);
+        Assert.Equal("set", confirmed[^1].Msg);
+    }
+
+    [Fact]
+    public void A_repair_says_that_it_has_only_started_and_covers_one_node() =>
+        Assert.StartsWith("started on this node only", Ask("repair").Lines[^1], StringComparison.Ordinal);
+
+    [Fact]
     public void A_node_that_does_not_answer_is_reported_as_silent()
     {
         Assert.Equal("No answer in time. Nothing was changed. Try again, or ask another node.",
