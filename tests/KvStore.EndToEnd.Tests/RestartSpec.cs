@@ -31,6 +31,23 @@ public sealed class RestartSpec
     }
 
     [Fact]
+    [Trait("Run", "Release")]
+    public async Task Kv_up_is_incomplete_while_a_running_node_is_unreachable()
+    {
+        await using var cluster = await RealCluster.Up(nodes: 3, Offset);
+        (await cluster.Kv("play", "freeze", "3")).EnsureSuccess("kv play");
+        using var http = new HttpClient();
+        var status = new Uri($"http://127.0.0.1:{cluster.HttpPort(1)}/v1/status");
+        await Waiting.Until(
+            async () => (await http.GetStringAsync(status)).Contains("\"reachable\":false", StringComparison.Ordinal),
+            "node 3 is unreachable");
+
+        var up = await cluster.Kv("up", "--detach");
+
+        Assert.True(up.ExitCode == 4 && up.Errors.Contains("cannot all reach each other", StringComparison.Ordinal), $"{up}");
+    }
+
+    [Fact]
     public async Task Kv_up_keeps_the_node_that_restores_a_majority_although_another_cannot_start()
     {
         await using var cluster = await RealCluster.Up(nodes: 3, Offset);

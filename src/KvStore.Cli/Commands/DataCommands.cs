@@ -38,7 +38,7 @@ internal static class DataCommands
                 var parsed = verbContext.Parsed;
                 CheckAlone(parsed, request, absent, unchanged, context, version, sibling);
                 CheckAlone(parsed, request, unchanged, context, version, sibling);
-                var (key, token, seen) = (KeyOf(name, parsed), TokenOf(parsed, context) ?? default, TokenOf(parsed, unchanged));
+                var (key, token, seen) = (KeyOf(name, parsed), TokenOf(parsed, context), TokenOf(parsed, unchanged));
                 var bytes = await ValueOf(parsed.GetValue(value)!, verbContext.Cancelled);
                 var life = TimeToLiveOf(parsed.GetValue(ttl));
                 var options = request.Put(name, parsed);
@@ -51,12 +51,12 @@ internal static class DataCommands
                     return await Write(verbContext, () =>
                         parsed.GetValue(absent) ? client.PutIfAbsentAsync(key, bytes, options, verbContext.Cancelled)
                         : seen is { } read ? client.PutIfUnchangedAsync(key, bytes, read, options, verbContext.Cancelled)
-                        : parsed.GetValue(sibling) || !token.IsNone
-                            ? client.PutAsync(key, bytes, token, options, verbContext.Cancelled)
+                        : parsed.GetValue(sibling) || token is not null
+                            ? client.PutAsync(key, bytes, token ?? default, options, verbContext.Cancelled)
                         : client.OverwriteAsync(key, bytes, options, verbContext.Cancelled));
                 }
                 StrongKeyVerbs.Refuse(
-                    strong, ("--context", !token.IsNone), ("--sibling", parsed.GetValue(sibling)),
+                    strong, ("--context", token is not null), ("--sibling", parsed.GetValue(sibling)),
                     (Numbers, request.HasNumbers(parsed)));
                 var terms = new StrongPutOptions
                 {
@@ -81,17 +81,20 @@ internal static class DataCommands
             {
                 var parsed = verbContext.Parsed;
                 CheckAlone(parsed, request, unchanged, context, version);
-                var (key, token, seen) = (KeyOf(name, parsed), TokenOf(parsed, context) ?? default, TokenOf(parsed, unchanged));
+                var (key, token, seen) = (KeyOf(name, parsed), TokenOf(parsed, context), TokenOf(parsed, unchanged));
                 var options = request.Put(name, parsed);
                 await using var client = await DataAccess.Connect(verbContext, request.Timeout(parsed));
                 var strong = await StrongKeyVerbs.Find(client, options.Bucket);
                 var expected = StrongKeyVerbs.Version(strong, parsed.GetValue(version), seen);
+                // The client would take an empty context for none, and delete a value that was written after the read.
+                if (strong is null && token is { IsNone: true }) seen = token;
                 if (seen is { } read)
                     return await Write(
                         verbContext, () => client.DeleteIfUnchangedAsync(key, read, options, verbContext.Cancelled));
                 if (strong is null)
-                    return await Write(verbContext, () => client.DeleteAsync(key, token, options, verbContext.Cancelled));
-                StrongKeyVerbs.Refuse(strong, ("--context", !token.IsNone), (Numbers, request.HasNumbers(parsed)));
+                    return await Write(
+                        verbContext, () => client.DeleteAsync(key, token ?? default, options, verbContext.Cancelled));
+                StrongKeyVerbs.Refuse(strong, ("--context", token is not null), (Numbers, request.HasNumbers(parsed)));
                 return StrongKeyVerbs.SayWritten(verbContext, await strong.DeleteAsync(key, expected, verbContext.Cancelled));
             },
             [.. name.All, context, version, unchanged, .. request.All]);

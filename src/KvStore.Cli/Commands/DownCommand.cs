@@ -31,8 +31,14 @@ internal static class DownCommand
         var running = cluster.Nodes.Where(NodeProcess.IsRunning).ToList();
         foreach (var node in running) NodeProcess.AskToStop(node);
         foreach (var node in running)
-            if (!NodeProcess.Stop(node, Timeout))
+            if (!NodeProcess.Stop(node, Timeout) && !NodeProcess.IsRunning(node))
                 Console.Error.WriteLine($"kv: node {node.Index} did not stop in {Timeout.TotalSeconds} s and was killed.");
+        // The layout must keep the process id of a node that still runs, for example as another user.
+        if (running.Find(NodeProcess.IsRunning) is { } left)
+            throw new CliException(
+                ExitCode.Unknown,
+                $"node {left.Index} (process {left.Pid}) could not be stopped; other nodes may have stopped. "
+                + "Run the command again as the user who started the cluster.");
         directory.Save(cluster.Stopped());
         if (json) Json.Write(new { schema = 1, stopped = running.Count });
         else Console.WriteLine(running.Count == 0 ? "no node was running" : $"{running.Count} nodes stopped");

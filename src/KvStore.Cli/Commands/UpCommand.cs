@@ -17,7 +17,7 @@ internal static class UpCommand
     public const int MaxNodes = 20;
 
     private const int DefaultNodes = 3;
-    private static readonly TimeSpan ConnectedWithin = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan ConnectedWithin = TimeSpan.FromSeconds(20);
     private static readonly TimeSpan StopsWithin = TimeSpan.FromSeconds(5);
 
     public static Command Create()
@@ -123,7 +123,7 @@ internal static class UpCommand
         else cluster = await Start(directory, cluster, missing, cancelled);
 
         var network = directory.NetworkOf(cluster);
-        if (network is not { CutOff.Count: > 0 }) await UntilConnected(directory, cluster, cancelled);
+        var isAsRequested = network is { CutOff.Count: > 0 } || await UntilConnected(directory, cluster, cancelled);
         RequireRunning(directory, cluster);
         Print(cluster, directory.KeysOf(cluster).Scheme, call.WantsJson);
         if (network is not null) await Console.Error.WriteLineAsync(DelayText.Of(network));
@@ -132,7 +132,11 @@ internal static class UpCommand
             await Console.Error.WriteLineAsync(
                 $"redis-cli --tls and curl need --cacert {Path.Combine(directory.CertificateFolder, "ca.pem")}");
         if (isFirst) FirstSteps.Show(directory, cluster, call.Data);
-        if (call.Detach) return ExitCode.Done;
+        if (!isAsRequested)
+            HttpVerb.Remark(
+                "the nodes are running, but cannot all reach each other, so requests may fail. "
+                + $"{Installation.Kv} status shows their state.");
+        if (call.Detach) return isAsRequested ? ExitCode.Done : ExitCode.Unknown;
         await Console.Error.WriteLineAsync("Ctrl-C stops the cluster.");
         // Closing the terminal stops the cluster, as Ctrl-C does.
         using var stop = CancellationTokenSource.CreateLinkedTokenSource(cancelled);
@@ -256,9 +260,9 @@ internal static class UpCommand
 
     /// <summary>
     /// Waits until the nodes can reach each other, which writes require and which happens shortly after they are ready. Returns
-    /// silently on timeout, because kv status reports the problem.
+    /// false if a running node is still reported as unreachable after the timeout.
     /// </summary>
-    private static async Task UntilConnected(ClusterDirectory directory, ClusterLayout cluster, CancellationToken cancelled)
+    private static async Task<bool> UntilConnected(ClusterDirectory directory, ClusterLayout cluster, CancellationToken cancelled)
     {
         var nodes = ClusterAccess.Local(directory);
         try
@@ -269,12 +273,14 @@ internal static class UpCommand
                 var running = cluster.Active.Where(node => node.IsAdmitted && NodeProcess.IsRunning(node))
                     .Select(node => node.Id).ToHashSet();
                 var members = answers.SelectMany(answer => answer.Answer?.Items("members") ?? []);
-                if (members.All(member => member.Is("reachable") || !running.Contains(member.Text("node_id")))) return;
+                if (members.All(member => member.Is("reachable") || !running.Contains(member.Text("node_id")))) return true;
             }
+            return false;
         }
         catch (CliException refused)
         {
             HttpVerb.Remark($"warning: the nodes are running, but their status cannot be read: {refused.Message}");
+            return true;
         }
     }
 

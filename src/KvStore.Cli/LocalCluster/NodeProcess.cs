@@ -134,7 +134,7 @@ internal static class NodeProcess
         var waited = Stopwatch.StartNew();
         while (IsRunning(node) && waited.Elapsed < maxWait) Thread.Sleep(20);
         if (!IsRunning(node)) return true;
-        ProcessControl.Kill(node.Pid);
+        Kill(node);
         return false;
     }
 
