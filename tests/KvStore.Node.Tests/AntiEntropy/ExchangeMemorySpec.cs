@@ -34,7 +34,9 @@ public sealed class ExchangeMemorySpec : ActorSpec
         _exchanges = new ReplicaExchanges(_host, NodeSettings.Read(Sys.Settings.Config).AntiEntropy);
         for (ulong session = 1; session <= 2; session++)
         {
-            Receive(session, step: 1, new ExchangeMessage.Open(_host.Replica.ConfirmedFence, 1, 0, _host.Replica.SeenClaim));
+            // A second exchange of the same kind would end the first.
+            var open = new ExchangeMessage.Open(_host.Replica.ConfirmedFence, 1, 0, _host.Replica.SeenClaim);
+            Receive(session, step: 1, open with { IsFill = session == 1 });
             Receive(session, step: 2, new ExchangeMessage.GetKeys(1, [0], KeyRange.All, Most: 10, Marks: []));
         }
     }

@@ -2,10 +2,12 @@ using KvStore.Core.AntiEntropy;
 using KvStore.Core.Calls;
 using KvStore.Core.Causality;
 using KvStore.Core.Identity;
+using KvStore.Core.Links;
 using KvStore.Core.Placement;
 using KvStore.Core.Replication;
 using KvStore.Node.AntiEntropy;
 using KvStore.Node.Disk;
+using KvStore.Node.Links;
 using KvStore.Node.Settings;
 using KvStore.Node.Tests.Disk;
 using KvStore.Wire;
@@ -160,6 +162,45 @@ public sealed class FillExchangeSpec
 
         exchanges.OnStep(StepOf(new ExchangeMessage.Pull([Reaped]) { Step = 3, Responder = 1 }));
         Assert.Equal(3, Assert.IsType<ExchangeMessage.Declined>(LastSent(host)).Step);
+    }
+
+    [Fact]
+    public void A_source_that_learns_of_lost_messages_declines_its_pending_request()
+    {
+        var host = new RecordingReplicaHost();
+        var exchanges = ExchangesOf(host);
+        exchanges.OnStep(StepOf(new ExchangeMessage.Open(host.ExchangeEpoch, 1, 0, Claim) { Step = 1, IsFill = true }));
+        exchanges.OnStep(StepOf(new ExchangeMessage.Pull([Reaped]) { Step = 2, Responder = 1 }));
+
+        exchanges.OnMessagesLost(Peer);
+
+        Assert.Equal(2, Assert.IsType<ExchangeMessage.Declined>(LastSent(host)).Step);
+    }
+
+    [Fact]
+    public void Abandoned_repairs_neither_block_nor_end_a_fill()
+    {
+        var host = new RecordingReplicaHost();
+        var exchanges = ExchangesOf(host);
+        var open = new ExchangeMessage.Open(host.ExchangeEpoch, 1, 0, Claim) { Step = 1 };
+        for (ulong session = 2; session < 100; session++) exchanges.OnStep(StepOf(open) with { Session = session });
+
+        exchanges.OnStep(StepOf(open with { IsFill = true }));
+        Assert.IsType<ExchangeMessage.Opened>(LastSent(host));
+        exchanges.OnStep(StepOf(open) with { Session = 100 });
+        exchanges.OnStep(StepOf(new ExchangeMessage.GetSums(0, [0]) { Step = 2, Responder = 1 }));
+
+        Assert.IsType<ExchangeMessage.Sums>(LastSent(host));
+        Assert.Equal(98, host.Published.OfType<ReplicaExchanges.Ended>().Count());
+    }
+
+    [Fact]
+    public void A_step_is_still_delivered_after_a_pause_that_does_not_close_the_link()
+    {
+        var link = new LinkOptions();
+        var longestPause = 2 * link.GreetingsToHangUp * link.GreetEvery;
+
+        Assert.True(LinkTraffic.BudgetOf(StepOf(NoSums)) > longestPause);
     }
 
     private static ReplicaExchanges ExchangesOf(RecordingReplicaHost host) =>
