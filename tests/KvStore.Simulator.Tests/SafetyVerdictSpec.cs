@@ -1,6 +1,8 @@
 using Akka.Actor;
 using KvStore.Core.Health;
+using KvStore.Core.Identity;
 using KvStore.Core.Placement;
+using KvStore.Node.AntiEntropy;
 using KvStore.Node.Hints;
 using KvStore.Node.RingOwner;
 using KvStore.Simulator.Objects;
@@ -84,6 +86,53 @@ public sealed class SafetyVerdictSpec
             }
         },
         settings: $"kv-store.node.max-cluster-version = {version}");
+
+    /// <summary>Heartbeats report only the hints of the longer outage.</summary>
+    [Theory]
+    [InlineData(0, Keys)]
+    [InlineData(5, 30 * Keys)]
+    public void A_restarted_node_gets_its_missed_writes_from_hints(int seconds, int keys) => Run(async (world, cluster) =>
+    {
+        var nodes = cluster.Nodes;
+        await nodes.Stop(Away);
+        var connection = await cluster.Connect(node: 0);
+        connection.Send(Enumerable.Range(0, keys).Select(key => $"SET k{key} v"));
+        await connection.Receive(keys);
+        await world.Delay(seconds * Second);
+
+        await nodes.Start(Away);
+        await UntilAllSaySafe(world, nodes);
+
+        Assert.Equal(keys, nodes.Node(Away)!.Keys);
+        var exchanges = await nodes.System(Away).ActorSelection("/user/kv/anti-entropy")
+            .Ask<AntiEntropyStatus>(AntiEntropyActor.GetStatus.Instance, Timeout.InfiniteTimeSpan);
+
+        // A periodic exchange may be due meanwhile.
+        Assert.InRange(exchanges.KeysReceived, 0, keys / 50);
+    });
+
+    [Fact]
+    public void A_leader_fetches_a_write_that_it_has_discarded_for_lack_of_replies() => Run(async (world, cluster) =>
+    {
+        var nodes = cluster.Nodes;
+        var partition = nodes.Ring(0)!.PartitionOf(SingleAttempts.KeyOf("{tag}", BucketName.Default));
+        var first = nodes.Ring(0)!.PreferenceList(partition, 3).Primaries[0];
+        var leader = Enumerable.Range(0, nodes.Count).Single(node => nodes.Id(node) == first);
+        var others = Enumerable.Range(0, nodes.Count).Where(node => node != leader).ToList();
+        var connection = await cluster.Connect(leader);
+        await connection.Expect("INCR {tag}old", ":1");
+        await world.Delay(Second);
+
+        foreach (var other in others) world.Network.CutOneWay(nodes.Machine(other), [nodes.Machine(leader)]);
+        await connection.Ask("INCR {tag}new");
+        await world.Delay(10 * Second);
+        Assert.Equal(1, nodes.Node(leader)!.Keys);
+        Assert.All(others, other => Assert.Equal(2, nodes.Node(other)!.Keys));
+        nodes.HealAll();
+        await UntilAllSaySafe(world, nodes);
+
+        Assert.Equal(2, nodes.Node(leader)!.Keys);
+    });
 
     [Fact]
     public void A_restarted_fallback_does_not_subtract_the_copies_that_it_delivers() => Run(nodes: 4, async (world, cluster) =>

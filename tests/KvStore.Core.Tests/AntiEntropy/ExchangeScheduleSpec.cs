@@ -41,6 +41,37 @@ public sealed class ExchangeScheduleSpec
     }
 
     [Fact]
+    public void A_pair_waits_for_hints_until_they_are_delivered_or_it_is_due_for_another_reason()
+    {
+        var schedule = Started(limit: 1);
+        schedule.MarkDirtyAfterHints(WithB, TimeSpan.Zero);
+        schedule.MarkDirtyAfterHints(WithC, TimeSpan.Zero);
+        Assert.Null(schedule.TakeDue(TimeSpan.Zero, AllReachable, awaitsHints: _ => true));
+        Assert.Equal(WithC, schedule.TakeDue(TimeSpan.Zero, AllReachable, awaitsHints: peer => peer == B));
+        schedule.OnEnded(WithC, complete: true, TimeSpan.Zero, 0.5);
+
+        schedule.MarkDirtyAfterHints(WithC, TimeSpan.Zero);
+        schedule.MarkDirty(WithC, TimeSpan.Zero);
+        Assert.Equal(WithC, schedule.TakeDue(TimeSpan.Zero, AllReachable, awaitsHints: _ => true));
+        schedule.OnEnded(WithC, complete: true, TimeSpan.Zero, 0.5);
+
+        Assert.Equal(WithB, schedule.TakeDue(Interval, AllReachable, awaitsHints: _ => true));
+    }
+
+    [Fact]
+    public void A_declined_pair_keeps_its_place()
+    {
+        var schedule = Started(limit: 1);
+        schedule.MarkDirty(WithB, TimeSpan.Zero);
+        schedule.MarkDirty(WithC, TimeSpan.Zero);
+        Assert.Equal(WithB, schedule.TakeDue(TimeSpan.Zero, AllReachable));
+
+        schedule.OnDeclined(WithB, TimeSpan.Zero);
+
+        Assert.Equal(WithB, schedule.TakeDue(TimeSpan.FromSeconds(1), AllReachable));
+    }
+
+    [Fact]
     public void A_declined_exchange_is_retried_soon_and_a_failed_one_when_its_peer_has_recovered()
     {
         var schedule = Started(limit: 1);

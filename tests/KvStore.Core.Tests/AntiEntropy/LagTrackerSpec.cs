@@ -67,9 +67,24 @@ public sealed class LagTrackerSpec
         Assert.False(Lag.IsNone);
     }
 
-    private void Exchange(ExchangePair pair, bool complete)
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void What_the_last_primary_has_brought_is_passed_on_to_the_first_once(bool completesAtOnce)
+    {
+        _tracker.MarkUncompared(WithB.Partition);
+        Exchange(WithB, complete: true);
+        Exchange(WithC, completesAtOnce, mayHaveReceived: true);
+        if (!completesAtOnce) Exchange(WithC, complete: true);
+        Assert.True(_tracker.IsLagging(WithB));
+
+        Exchange(WithB, complete: true, mayHaveReceived: true);
+        Assert.True(Lag.IsNone);
+    }
+
+    private void Exchange(ExchangePair pair, bool complete, bool mayHaveReceived = false)
     {
         _tracker.OnBegun(pair);
-        _tracker.OnEnded(pair, complete);
+        _tracker.OnEnded(pair, complete, mayHaveReceived);
     }
 }

@@ -365,6 +365,18 @@ public sealed class PutOperationSpec
     }
 
     [Fact]
+    public void A_coordinator_whose_own_store_has_failed_marks_its_copy()
+    {
+        var put = Minted(Quorum.Default, Without(D, E));
+        put.OnRefused(A, Refusal.OutcomeUnknown, RingEpoch.None, _effects);
+        put.OnAck(B, durable: true, _effects);
+        put.OnAck(C, durable: true, _effects);
+
+        Assert.Equal(RequestResult.Done, Assert.Single(Replies()).Result);
+        Assert.Equal(A, Assert.Single(_effects.OfType<PutEffect.MarkDirty>()).Primary);
+    }
+
+    [Fact]
     public void The_coordinator_is_the_first_reachable_node()
     {
         Assert.Equal(B, CoordinatorChoice.Of(Settled(), Without(A)));

@@ -85,9 +85,8 @@ internal sealed class ExchangeSchedule
     {
         if (_entries.TryGetValue(pair, out var entry))
         {
-            entry.IsDirty = true;
-            entry.IsMarkedAgain = entry.IsInFlight;
-            entry.Due = entry.Due < now ? entry.Due : now;
+            entry.YieldsUntil = null;
+            entry.Mark(now);
             return;
         }
 
@@ -96,10 +95,25 @@ internal sealed class ExchangeSchedule
     }
 
     /// <summary>
+    /// Like <see cref="MarkDirty"/>, but the pair waits for the hints of its nodes, whose work the exchange would repeat. Hints
+    /// may be stuck, so it waits only until it would have been due anyway.
+    /// </summary>
+    public void MarkDirtyAfterHints(ExchangePair pair, TimeSpan now)
+    {
+        var entry = _entries[pair];
+        if (!entry.IsDirty)
+            entry.YieldsUntil = entry.Due;
+        entry.Mark(now);
+    }
+
+    /// <summary>
     /// Returns the next pair to exchange: dirty pairs first, then the longest overdue. Returns null if none is due or the limit
     /// is reached.
     /// </summary>
-    public ExchangePair? TakeDue(TimeSpan now, Func<NodeId, bool> isReachable)
+    /// <param name="now">The monotonic clock.</param>
+    /// <param name="isReachable">Whether a peer can take part in an exchange.</param>
+    /// <param name="awaitsHints">Whether this node or the given peer has hints to receive.</param>
+    public ExchangePair? TakeDue(TimeSpan now, Func<NodeId, bool> isReachable, Func<NodeId, bool>? awaitsHints = null)
     {
         if (_inFlight > 0)
             ExpireInFlight(now);
@@ -109,6 +123,8 @@ internal sealed class ExchangeSchedule
         foreach (var (pair, entry) in _entries)
         {
             if (entry.IsInFlight || entry.Due > now || !isReachable(pair.Peer))
+                continue;
+            if (now < entry.YieldsUntil && awaitsHints?.Invoke(pair.Peer) == true)
                 continue;
             if (best is null || Order(pair, entry).CompareTo(Order(best.Value, _entries[best.Value])) < 0)
                 best = pair;
@@ -139,6 +155,7 @@ internal sealed class ExchangeSchedule
         _inFlight--;
         entry.IsInFlight = false;
         entry.Declines = 0;
+        entry.WaitsSince = null;
         if (differed)
             _wasRepairShort = complete && now - entry.BeganAt < ShortRepairRoundTrips * _refillRoundTrip;
         entry.IsDirty &= !complete || entry.IsMarkedAgain;
@@ -151,7 +168,7 @@ internal sealed class ExchangeSchedule
 
     /// <summary>
     /// Records that a side was not ready for an exchange. Asking again costs two messages, so the retry comes sooner than after a
-    /// failure, and at most after the first delay of one.
+    /// failure, and at most after the first delay of one. The pair keeps its place among the others.
     /// </summary>
     public void OnDeclined(ExchangePair pair, TimeSpan now)
     {
@@ -159,6 +176,7 @@ internal sealed class ExchangeSchedule
             return;
         _inFlight--;
         entry.IsInFlight = false;
+        entry.WaitsSince ??= entry.Due;
         entry.Due = now + (_retryAfter / (1 << (QuickRetries - entry.Declines)));
         entry.Declines = Math.Min(entry.Declines + 1, QuickRetries);
     }
@@ -181,7 +199,7 @@ internal sealed class ExchangeSchedule
     }
 
     private static (int, TimeSpan, ExchangePair) Order(ExchangePair pair, Entry entry) =>
-        (entry.IsDirty ? 0 : 1, entry.Due, pair);
+        (entry.IsDirty ? 0 : 1, entry.WaitsSince ?? entry.Due, pair);
 
     private sealed class Entry
     {
@@ -202,5 +220,18 @@ internal sealed class ExchangeSchedule
         public int Repeats { get; set; }
 
         public int Declines { get; set; }
+
+        /// <summary>When the pair was first due, if its exchanges have been declined since.</summary>
+        public TimeSpan? WaitsSince { get; set; }
+
+        /// <summary>The time until which hints go first; null if they do not.</summary>
+        public TimeSpan? YieldsUntil { get; set; }
+
+        public void Mark(TimeSpan now)
+        {
+            IsDirty = true;
+            IsMarkedAgain = IsInFlight;
+            Due = Due < now ? Due : now;
+        }
     }
 }

@@ -73,8 +73,7 @@ internal sealed class ExchangeSession
     /// </summary>
     public bool IsIdle { get; init; }
 
-    /// <summary>Whether differences are repaired at once, because a copy counts as catching up until the exchange ends.</summary>
-    public bool SkipsRecheck { get; init; }
+    public Recheck Recheck { get; init; }
 
     /// <inheritdoc cref="ExchangeMessage.Open.IsFill"/>
     public bool IsFill { get; init; }
@@ -90,7 +89,9 @@ internal sealed class ExchangeSession
     private int Scale => LinkWindow.Scale(RoundTrip, milliseconds: 1, most: 64);
 
     /// <summary>A new primary differs by more than the writes in flight, and its move waits for it.</summary>
-    private bool NeedsRecheck => !_isRecheck && !IsIdle && !IsFill && !SkipsRecheck;
+    private bool NeedsRecheck => !_isRecheck && !IsFill && WantsRecheck;
+
+    private bool WantsRecheck => Recheck == Recheck.AfterRecentWrite ? !IsIdle : Recheck == Recheck.Always;
 
     private int MaxStates => _options.StatesPerMessage * ReadsPerMessage;
 

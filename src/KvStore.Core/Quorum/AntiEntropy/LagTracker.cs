@@ -7,7 +7,8 @@ namespace KvStore.Core.AntiEntropy;
 /// <summary>
 /// Tracks the pairs in which a copy may lack acknowledged writes that no hint covers. Owned by one driver; not thread-safe.
 /// <para>Invariants: (1) a pair lags until an exchange that began after its last mark has completed; (2) a peer that cannot take
-/// part in exchanges does not keep this node's copy uncompared, once that has been compared with another primary.</para>
+/// part in exchanges does not keep this node's copy uncompared, once that has been compared with another primary; (3) what
+/// the comparison with one primary brings is passed on to the others, before they stop lagging.</para>
 /// </summary>
 internal sealed class LagTracker
 {
@@ -20,6 +21,15 @@ internal sealed class LagTracker
     /// <summary>The pairs whose running exchange began after their last mark.</summary>
     private readonly HashSet<ExchangePair> _covered = [];
 
+    /// <summary>The pairs whose peer may have writes that this copy lacks, and that no exchange has begun to fetch.</summary>
+    private readonly HashSet<ExchangePair> _unfetched = [];
+
+    /// <summary>The pairs whose running exchange fetches such writes.</summary>
+    private readonly HashSet<ExchangePair> _fetching = [];
+
+    /// <summary>The pairs whose exchanges may have brought writes that the other primaries lack.</summary>
+    private readonly HashSet<ExchangePair> _fetched = [];
+
     private ILookup<PartitionId, ExchangePair> _byPartition = Array.Empty<ExchangePair>().ToLookup(pair => pair.Partition);
 
     public bool IsLagging(ExchangePair pair) => _uncompared.Contains(pair) || _behind.Contains(pair);
@@ -31,6 +41,9 @@ internal sealed class LagTracker
         _behind.IntersectWith(pairs);
         _moved.IntersectWith(pairs);
         _covered.IntersectWith(pairs);
+        _unfetched.IntersectWith(pairs);
+        _fetching.IntersectWith(pairs);
+        _fetched.IntersectWith(pairs);
         _byPartition = pairs.ToLookup(pair => pair.Partition);
     }
 
@@ -38,8 +51,15 @@ internal sealed class LagTracker
     public void MarkUncompared(ExchangePair pair)
     {
         _uncompared.Add(pair);
+        _unfetched.Add(pair);
         _moved.Remove(pair);
         _covered.Remove(pair);
+    }
+
+    /// <summary>Records that any copy of a partition may lack writes.</summary>
+    public void MarkUncompared(PartitionId partition)
+    {
+        foreach (var pair in _byPartition[partition]) MarkUncompared(pair);
     }
 
     /// <summary>
@@ -68,15 +88,33 @@ internal sealed class LagTracker
         return _behind.Count > before;
     }
 
-    public void OnBegun(ExchangePair pair) => _covered.Add(pair);
+    public void OnBegun(ExchangePair pair)
+    {
+        _covered.Add(pair);
+        if (_unfetched.Remove(pair)) _fetching.Add(pair);
+    }
 
-    public void OnEnded(ExchangePair pair, bool complete)
+    /// <summary>Returns the other pairs of the partition that must now be compared again.</summary>
+    /// <param name="pair">The pair of the exchange.</param>
+    /// <param name="complete">Whether it has completed.</param>
+    /// <param name="mayHaveReceived">Whether it may have changed this copy.</param>
+    public IReadOnlyList<ExchangePair> OnEnded(ExchangePair pair, bool complete, bool mayHaveReceived = false)
     {
         var coversMarks = _covered.Remove(pair);
-        if (!complete || !coversMarks) return;
-        _uncompared.Remove(pair);
-        _moved.Remove(pair);
-        _behind.Remove(pair);
+        var wasFetching = _fetching.Remove(pair);
+        if (wasFetching && mayHaveReceived) _fetched.Add(pair);
+        if (!complete)
+        {
+            if (wasFetching) _unfetched.Add(pair);
+            return [];
+        }
+        if (coversMarks)
+        {
+            _uncompared.Remove(pair);
+            _moved.Remove(pair);
+            _behind.Remove(pair);
+        }
+        return _fetched.Remove(pair) ? PassOn(pair) : [];
     }
 
     /// <summary>
@@ -99,6 +137,15 @@ internal sealed class LagTracker
         var uncompared = (ring.IsChanging ? _uncompared.Except(_moved) : _uncompared).Where(pair => pair.IsServing(ring, self));
         var behind = _behind.Where(pair => pair.IsServing(ring, self)).Select(pair => pair.Peer);
         return new CopyLag(CopyReport.SetOf(uncompared.Select(pair => pair.Partition)), [.. behind.Distinct().Order()]);
+    }
+
+    /// <summary>The repeated exchanges cause no further ones, or continuous writes would keep the partition lagging.</summary>
+    private List<ExchangePair> PassOn(ExchangePair source)
+    {
+        var others = _byPartition[source.Partition].Where(pair => pair != source).ToList();
+        _uncompared.UnionWith(others.Except(_behind));
+        _covered.ExceptWith(others);
+        return others;
     }
 
     private bool HasComparedPair(PartitionId partition) => _byPartition[partition].Any(pair => !_uncompared.Contains(pair));

@@ -580,8 +580,12 @@ internal sealed class PutOperation
         // C may fail after A and B have met the quorum. If the operation had finished, C would get no fallback or hint.
         if (_slots.Exists(static slot => slot.Pending))
             return;
-        if (!AwaitsRing)
-            Finish(effects);
+        if (AwaitsRing)
+            return;
+
+        // This node keeps no hint for itself, if its own store has failed.
+        MarkMissingCopies(effects);
+        Finish(effects);
     }
 
     /// <summary>Whether a replica has reported a newer ring, whose primaries may yet need the write.</summary>

@@ -93,9 +93,6 @@ internal sealed class CommandBatch(ImmutableArray<BatchKey> keys, BucketDefiniti
     /// <summary>Whether the last run has messages to publish. They are an effect even if no key has changed.</summary>
     public bool Publishes { get; private set; }
 
-    /// <summary>Whether a command has several changed keys. A transaction's step has its own recovery.</summary>
-    public bool ChangesKeysTogether => Part is null && Any(call => call.KeyIndexes.Count(index => Keys[index].IsChanged) > 1);
-
     /// <summary>Whether the batch may store a value. Other batches still run when the disk is full.</summary>
     public bool MayStoreValue => Any(static call => call.Function.MayStoreValue);
 

@@ -76,7 +76,7 @@ internal sealed class AntiEntropyActor : ReceiveActor, IWithTimers
         Receive<MarkDirty>(OnDirty);
         Receive<ReplicaExchanges.Ended>(OnEnded);
         Receive<ReplicaExchanges.Progressed>(m => _schedule.OnProgress(m.Pair, Now));
-        Receive<ReplicaExchanges.ReplicaIncomplete>(m => MarkAll(pair => pair.Partition == m.Partition));
+        Receive<ReplicaExchanges.ReplicaIncomplete>(m => OnIncomplete(m.Partition));
         Receive<ReplicaReaping.Ended>(OnReaped);
         Receive<ReplicaClosing.EpochMustEnd>(OnEpochMustEnd);
         Receive<CompareNow>(m => MarkAll(pair => pair.Partition == m.Partition));
@@ -107,7 +107,7 @@ internal sealed class AntiEntropyActor : ReceiveActor, IWithTimers
         _replicas.Tell(ReportIfIncomplete.Instance);
         // An earlier process has taken its marks with it, and may have missed or discarded writes of any partition.
         if (_node.Start.Number > 1) MarkUncompared(_ => true);
-        ScheduleLagging();
+        ScheduleLagging(_journal.Pairs);
         PublishLag();
         Timers.StartPeriodicTimer(Tick.Instance, Tick.Instance, TickEvery);
     }
@@ -134,7 +134,7 @@ internal sealed class AntiEntropyActor : ReceiveActor, IWithTimers
         // The quorum of an earlier write may be in one site.
         if (ring.HasSites && !before.HasSites) MarkUncompared(_ => true);
         TakeOverMarks(before);
-        ScheduleLagging();
+        ScheduleLagging(_journal.Pairs);
         PublishLag();
         // An incomplete primary must compare with its new peers too, and a move from it waits for that.
         var incomplete = _node.Disk.Incomplete;
@@ -168,7 +168,16 @@ internal sealed class AntiEntropyActor : ReceiveActor, IWithTimers
     {
         var pair = new ExchangePair(dirty.Partition, dirty.Primary);
         _schedule.MarkDirty(pair, Now);
-        if (dirty.LacksWrites && _lag.MarkBehind(pair)) PublishLag();
+        if (!dirty.LacksWrites) return;
+        if (dirty.Primary == _self) _lag.MarkUncompared(dirty.Partition);
+        else if (_lag.MarkBehind(pair)) PublishLag();
+    }
+
+    /// <summary>The lost data may include writes whose hints are here. Another primary then lacks them too.</summary>
+    private void OnIncomplete(PartitionId partition)
+    {
+        MarkAll(pair => pair.Partition == partition);
+        MarkUncompared(pair => pair.Partition == partition && pair.IsServing(_ring, _self));
     }
 
     private void OnTick()
@@ -201,16 +210,27 @@ internal sealed class AntiEntropyActor : ReceiveActor, IWithTimers
 
     private void Begin()
     {
-        // A peer without a heartbeat may have no replicas yet. The exchange would hold its place until the timeout.
-        while (_schedule.TakeDue(Now, peer => NodeSafety.PeerDescription(_node, peer) is not null) is { } pair)
+        var hinted = _ring.Members
+            .SelectMany(member => NodeSafety.PeerDescription(_node, member.Id)?.HintsFor ?? [])
+            .Concat(_node.Descriptions.OwnHintsFor).ToHashSet();
+        while (_schedule.TakeDue(Now, HasHeartbeat, peer => hinted.Contains(_self) || hinted.Contains(peer)) is { } pair)
         {
             _lag.OnBegun(pair);
             _replicas.Tell(
-                new ReplicaExchanges.Start(pair.Partition, pair.Peer, _firstSession + ++_sessions)
-                {
-                    SkipsRecheck = _lag.IsLagging(pair),
-                });
+                new ReplicaExchanges.Start(pair.Partition, pair.Peer, _firstSession + ++_sessions) { Recheck = RecheckOf(pair) });
         }
+
+        // A peer without a heartbeat may have no replicas yet. The exchange would hold its place until the timeout.
+        bool HasHeartbeat(NodeId peer) => NodeSafety.PeerDescription(_node, peer) is not null;
+    }
+
+    /// <summary>Heartbeats do not report the latest hints, which arrive soon after their target has connected.</summary>
+    private Recheck RecheckOf(ExchangePair pair)
+    {
+        if (!_lag.IsLagging(pair)) return Recheck.AfterRecentWrite;
+        var isNewlyLinked = Now - _node.Peers.Find(pair.Peer)?.OpenedAt < _settings.Exchange.SecondLookAfter;
+        var needsRefill = _node.Disk.Incomplete[pair.Partition.Value];
+        return isNewlyLinked && !needsRefill ? Recheck.Always : Recheck.Never;
     }
 
     private void OnEnded(ReplicaExchanges.Ended ended)
@@ -222,9 +242,10 @@ internal sealed class AntiEntropyActor : ReceiveActor, IWithTimers
         var isComplete = ended.Outcome == ExchangeEnd.Complete;
         // A refill ends like this too, each time that it has made the tree grow.
         var wasDeclined = ended.Outcome is ExchangeEnd.Busy or ExchangeEnd.TreeIncomplete or ExchangeEnd.StaleEpoch;
-        if (wasDeclined && _lag.IsLagging(ended.Pair)) _schedule.OnDeclined(ended.Pair, Now);
+        var isUrgent = differed || _lag.IsLagging(ended.Pair);
+        if (wasDeclined && isUrgent) _schedule.OnDeclined(ended.Pair, Now);
         else _schedule.OnEnded(ended.Pair, isComplete, Now, NextRandom(), differed);
-        _lag.OnEnded(ended.Pair, isComplete);
+        ScheduleLagging(_lag.OnEnded(ended.Pair, isComplete, ended.HasMerged));
         if (differed)
             _log.Info(
                 "Exchange of {Pair}: {Outcome}, {Sent} keys sent, {Received} received", ended.Pair, ended.Outcome, ended.Sent,
@@ -263,7 +284,11 @@ internal sealed class AntiEntropyActor : ReceiveActor, IWithTimers
     }
 
     /// <summary>A pair with a new primary waits until that is filled. An exchange would copy its partition key by key.</summary>
-    private void ScheduleLagging() => MarkAll(pair => _lag.IsLagging(pair) && pair.IsServing(_ring, _self));
+    private void ScheduleLagging(IEnumerable<ExchangePair> pairs)
+    {
+        foreach (var pair in pairs.Where(pair => _lag.IsLagging(pair) && pair.IsServing(_ring, _self)))
+            _schedule.MarkDirtyAfterHints(pair, Now);
+    }
 
     private static IEnumerable<ExchangePair> PairsOf(Ring ring, NodeId self) =>
         from partition in ring.PartitionsOf(self, ring.Replicas)
@@ -284,7 +309,7 @@ internal sealed class AntiEntropyActor : ReceiveActor, IWithTimers
 
     /// <summary>Gives priority to the exchange with a primary of this partition.</summary>
     /// <param name="Partition">The partition.</param>
-    /// <param name="Primary">The other primary.</param>
+    /// <param name="Primary">The other primary, or this node to compare with all of them.</param>
     /// <param name="LacksWrites">Whether it may lack acknowledged writes, and so counts as catching up until then.</param>
     public sealed record MarkDirty(PartitionId Partition, NodeId Primary, bool LacksWrites = false) : ILocalMessage;
 

@@ -27,6 +27,9 @@ internal sealed class ExchangeSide(NodeId peer, ulong session)
 
     public bool HasEnded { get; set; }
 
+    /// <summary>Whether states of the peer may have been stored. An exchange that is aborted reports no counts.</summary>
+    public bool HasMerged { get; set; }
+
     /// <summary>How long the next message has waited for the window and for the pace.</summary>
     public TimeSpan DelayedFor { get; set; }
 

@@ -39,7 +39,7 @@ internal sealed class ReplicaExchanges(IUpkeepRequests host, AntiEntropySettings
         var pair = new ExchangePair(host.Partition, start.Peer);
         if (Fill?.DefersExchanges() == true) host.Publish(new Ended(pair, true, ExchangeEnd.Busy, 0, 0));
         else if (!host.IsLinkUsable(start.Peer)) host.Publish(new Ended(pair, true, ExchangeEnd.Failed, 0, 0));
-        else Initiate(start.Peer, start.Session, onFillEnded: null, start.SkipsRecheck);
+        else Initiate(start.Peer, start.Session, onFillEnded: null, start.Recheck);
     }
 
     /// <summary>Begins an exchange with the source of a fill. Only the callback learns of its end.</summary>
@@ -97,7 +97,7 @@ internal sealed class ReplicaExchanges(IUpkeepRequests host, AntiEntropySettings
         foreach (var side in _initiated.Values.Concat(_responding.Values)) side.ReleaseAll();
         foreach (var side in _responding.Values) SendDeclined(side.Peer, side.Session, side.PeerStep, ExchangeEnd.Failed);
         foreach (var side in _initiated.Values.Where(side => !side.IsFill))
-            host.Publish(new Ended(new ExchangePair(host.Partition, side.Peer), true, ExchangeEnd.Failed, 0, 0));
+            Publish(side, new ExchangeEffect.End(ExchangeEnd.Failed, 0, 0));
     }
 
     /// <summary>Ends all exchanges, because what they have seen belongs to a past epoch or session of storage.</summary>
@@ -110,7 +110,7 @@ internal sealed class ReplicaExchanges(IUpkeepRequests host, AntiEntropySettings
         step is ExchangeMessage.Opened or ExchangeMessage.Declined or ExchangeMessage.Sums or ExchangeMessage.Listed
             or ExchangeMessage.Pushed or ExchangeMessage.Pulled or ExchangeMessage.Failed;
 
-    private void Initiate(NodeId peer, ulong number, Action<ExchangeEnd>? onFillEnded, bool skipsRecheck = false)
+    private void Initiate(NodeId peer, ulong number, Action<ExchangeEnd>? onFillEnded, Recheck recheck = Recheck.Never)
     {
         var replica = host.Replica;
         var session = new ExchangeSession(host.ExchangeEpoch, replica.Tree, replica.SeenClaim, settings.Exchange)
@@ -119,7 +119,7 @@ internal sealed class ReplicaExchanges(IUpkeepRequests host, AntiEntropySettings
             IsIdle = host.LastStoredAt is not { } stored || host.Now.Now - stored >= settings.Exchange.SecondLookAfter,
             IsFill = onFillEnded is not null,
             IsUnfilled = host.IsUnfilled,
-            SkipsRecheck = skipsRecheck,
+            Recheck = recheck,
         };
         var side = new ExchangeSide(peer, number)
         {
@@ -252,6 +252,7 @@ internal sealed class ReplicaExchanges(IUpkeepRequests host, AntiEntropySettings
                 ReadWithinWindow(side, read);
                 break;
             case ExchangeEffect.Merge merge:
+                side.HasMerged = true;
                 MergeWithinWindow(side, merge);
                 break;
             case ExchangeEffect.RaiseWatermarks raise:
@@ -364,10 +365,15 @@ internal sealed class ReplicaExchanges(IUpkeepRequests host, AntiEntropySettings
         host.StopTimer(side.RecheckTimer);
         if (side.IsInitiator) _initiated.Remove(side.Session);
         else _responding.Remove((side.Peer, side.Session));
-        var pair = new ExchangePair(host.Partition, side.Peer);
         if (side.OnFillEnded is { } ended) ended(end.Outcome);
-        else host.Publish(new Ended(pair, side.IsInitiator, end.Outcome, end.KeysSent, end.KeysReceived));
+        else Publish(side, end);
     }
+
+    private void Publish(ExchangeSide side, ExchangeEffect.End end) => host.Publish(
+        new Ended(new ExchangePair(host.Partition, side.Peer), side.IsInitiator, end.Outcome, end.KeysSent, end.KeysReceived)
+        {
+            HasMerged = side.HasMerged,
+        });
 
     /// <summary>It names no fence, because the replica may not be open.</summary>
     private void SendDeclined(NodeId to, ulong session, int step, ExchangeEnd reason) =>
@@ -416,8 +422,7 @@ internal sealed class ReplicaExchanges(IUpkeepRequests host, AntiEntropySettings
     /// <summary>Compares this partition with another primary. <see cref="Ended"/> follows.</summary>
     public sealed record Start(PartitionId Partition, NodeId Peer, ulong Session) : ILocalMessage
     {
-        /// <inheritdoc cref="ExchangeSession.SkipsRecheck"/>
-        public bool SkipsRecheck { get; init; }
+        public Recheck Recheck { get; init; }
     }
 
     /// <summary>Published on the event stream when an exchange that this node began compares its next range of keys.</summary>
@@ -425,7 +430,11 @@ internal sealed class ReplicaExchanges(IUpkeepRequests host, AntiEntropySettings
 
     /// <summary>Published on the event stream when an exchange has ended on this node.</summary>
     public sealed record Ended(ExchangePair Pair, bool WasInitiator, ExchangeEnd Outcome, long Sent, long Received)
-        : ILocalMessage;
+        : ILocalMessage
+    {
+        /// <inheritdoc cref="ExchangeSide.HasMerged"/>
+        public bool HasMerged { get; init; }
+    }
 
     /// <summary>
     /// Published on the event stream when a local replica may lack data, and must compare with every other primary.

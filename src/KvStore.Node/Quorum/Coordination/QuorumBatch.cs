@@ -12,7 +12,6 @@ using KvStore.Core.Transactions;
 using KvStore.Node.Actors;
 using KvStore.Node.Addresses;
 using KvStore.Node.Announcements;
-using KvStore.Node.AntiEntropy;
 using KvStore.Node.Calls;
 using KvStore.Node.Hints;
 using KvStore.Node.Leaders;
@@ -162,7 +161,6 @@ internal sealed class QuorumBatch : WriteDriver
         if (_runsAgain) return;
         var batch = _batch.OwnedOrWithoutResults();
         if (!batch.IsInvisible) Node.Announcements.OnBatch(batch, outcome, PreferenceList);
-        if (outcome.Result == RequestResult.Unknown && Mandate is not null && !IsAccepted && batch.ChangesKeysTogether) Repair();
         var quorum = Quorum.Among(PreferenceList.Primaries.Length);
         if (outcome.Result != RequestResult.Done)
             Fail(batch.OnlySpreads ? RequestResult.NotDone : outcome.Result, FailureOf(outcome));
@@ -189,16 +187,6 @@ internal sealed class QuorumBatch : WriteDriver
         ReplicaProtocol.ReplicaRefused refused => refused.Node == Node.Self,
         _ => false,
     };
-
-    /// <summary>
-    /// A discarded proposal leaves no hints, but one primary may have it. Reads would spread only some of its keys, such as the
-    /// source of a move, and the rest would wait for the next periodic exchange.
-    /// </summary>
-    private void Repair()
-    {
-        foreach (var primary in PreferenceList.AllPrimaries.Where(primary => primary != Node.Self))
-            Node.AntiEntropy.Tell(new AntiEntropyActor.MarkDirty(PreferenceList.Partition, primary));
-    }
 
     /// <summary>Replies to a batch that has changed nothing, once its term, if it has one, is known to be current.</summary>
     private void OnUnchanged()

@@ -175,10 +175,16 @@ internal abstract class WriteDriver(PreferenceList preferenceList, Quorum quorum
 
     private void Conclude(in PutOutcome outcome)
     {
+        // A discarded proposal leaves no hints, but other primaries may have it. A retry that finds it there is acknowledged, and
+        // reads would spread only some of its keys, such as the source of a move.
+        if (outcome.Result == RequestResult.Unknown && IsProposed) MarkLacking(Node.Self);
         var mayBeErased = outcome.Result == RequestResult.Done
             && !BucketRenewal.MayAcknowledge(Node.Ring, Bucket, PreferenceList.Epoch);
         Reply(mayBeErased ? outcome with { Result = RequestResult.Unknown, Reason = PutReason.Timeout } : outcome);
     }
+
+    private void MarkLacking(NodeId primary) =>
+        Node.AntiEntropy.Tell(new AntiEntropyActor.MarkDirty(PreferenceList.Partition, primary, LacksWrites: true));
 
     private RingEpoch ToSend(RingEpoch epoch) => Node.Ring.OldestLike(PreferenceList.Partition, epoch);
 
@@ -303,7 +309,7 @@ internal abstract class WriteDriver(PreferenceList preferenceList, Quorum quorum
                 KeepHint(hint.Primary, hint.Set);
                 break;
             case PutEffect.MarkDirty dirty:
-                Node.AntiEntropy.Tell(new AntiEntropyActor.MarkDirty(PreferenceList.Partition, dirty.Primary, LacksWrites: true));
+                MarkLacking(dirty.Primary);
                 break;
             case PutEffect.Finish:
                 OnWriteEnded();
