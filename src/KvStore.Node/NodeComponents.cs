@@ -95,6 +95,7 @@ internal sealed class NodeComponents
             StartedAt = _supervisor.System.Scheduler.MonotonicClock,
             Hints = hints,
             AntiEntropy = antiEntropy,
+            OnWriteAcknowledged = _node.OnWriteAcknowledged,
             MaxValueBytes = settings.Limits.ValueBytes,
             LeaderGate = _node.LeaderGate,
             Requests = _node.Requests,

@@ -92,6 +92,7 @@ internal static class NodeOpening
             JoinsByItself = startup.JoinsByItself,
             Highest = startup.Highest,
             ReplicaOptions = startup.ReplicaOptions,
+            OnWriteAcknowledged = startup.OnWriteAcknowledged,
             LogOptions = startup.LogOptions,
         };
         context.Descriptions.Own = new NodeDescription { Level = startup.Highest };

@@ -17,6 +17,7 @@ using KvStore.Simulator.Redis;
 using KvStore.Simulator.Worlds;
 using KvStore.Storage;
 using KvStore.Storage.Vfs;
+using KvStore.Wire;
 
 namespace KvStore.Simulator;
 
@@ -72,6 +73,9 @@ internal sealed class SimulatedCluster
 
     /// <summary>Called when a process has its actor system, before its node starts.</summary>
     public Action<SimulatedProcess>? OnProcessStarted { get; init; }
+
+    /// <inheritdoc cref="NodeStartup.OnWriteAcknowledged"/>
+    public Action<ReplicaProtocol.StoreReplica>? OnWriteAcknowledged { get; set; }
 
     /// <summary>Returns the file system that the node with an index uses in place of its own.</summary>
     public Func<int, IFileSystem, IFileSystem> WrapFiles { get; init; } = (_, files) => files;
@@ -364,6 +368,7 @@ internal sealed class SimulatedCluster
             Highest = node.Highest,
             ReplicaOptions = ReplicaOptions,
             LogOptions = LogOptions,
+            OnWriteAcknowledged = write => OnWriteAcknowledged?.Invoke(write),
             FileSystem = new TracedFileSystem(WrapFiles(index, node.Files), _world, node.Machine.Index),
             Scheduler = () => new SimulatedEngineScheduler(process),
             Network = _ => _world.Network.RouteOf(process, Port),

@@ -180,6 +180,8 @@ internal abstract class WriteDriver(PreferenceList preferenceList, Quorum quorum
         if (outcome.Result == RequestResult.Unknown && IsProposed) MarkLacking(Node.Self);
         var mayBeErased = outcome.Result == RequestResult.Done
             && !BucketRenewal.MayAcknowledge(Node.Ring, Bucket, PreferenceList.Epoch);
+        if (outcome.Result == RequestResult.Done && !mayBeErased)
+            Node.OnWriteAcknowledged?.Invoke(StoreOf(PreferenceList.Epoch, outcome.State!, fallbackFor: null));
         Reply(mayBeErased ? outcome with { Result = RequestResult.Unknown, Reason = PutReason.Timeout } : outcome);
     }
 

@@ -17,6 +17,7 @@ using KvStore.Node.Membership;
 using KvStore.Node.Memory;
 using KvStore.Node.Overload;
 using KvStore.Node.Settings;
+using KvStore.Wire;
 
 namespace KvStore.Node.Calls;
 
@@ -90,6 +91,9 @@ internal sealed record RequestContext(
 
     /// <summary>The recipients of the effects of the commands that this node leads.</summary>
     public ImmutableArray<ICommandObserver> Observers { get; init; } = [];
+
+    /// <inheritdoc cref="NodeStartup.OnWriteAcknowledged"/>
+    public Action<ReplicaProtocol.StoreReplica>? OnWriteAcknowledged { get; init; }
 
     public BucketUses Sizes { get; init; } = new();
 

@@ -8,6 +8,7 @@ using KvStore.Core.Replication;
 using KvStore.Node.Actors;
 using KvStore.Storage.Scheduling;
 using KvStore.Storage.Vfs;
+using KvStore.Wire;
 
 namespace KvStore.Node;
 
@@ -47,6 +48,9 @@ public sealed record NodeStartup(NodeId FreshId)
 
     /// <summary>The partition logs' limits. Tests lower them so that members often need a copy.</summary>
     internal LogOptions LogOptions { get; init; } = new();
+
+    /// <summary>Receives the states of each quorum write that this node acknowledges, for the simulator's audit.</summary>
+    internal Action<ReplicaProtocol.StoreReplica>? OnWriteAcknowledged { get; init; }
 
     /// <summary>The network that connects to other nodes, or null for the actor system's remoting.</summary>
     internal Func<ActorSystem, IPeerNetwork>? Network { get; init; }

@@ -4,12 +4,13 @@ using KvStore.Core.Identity;
 using KvStore.Data;
 using KvStore.Node;
 using KvStore.Simulator.Objects;
+using KvStore.Wire;
 
 namespace KvStore.Simulator.Combined.Audits;
 
 /// <summary>
-/// Checks during the faults and the recovery that the nodes do not all call the data safe while a primary lacks a write. It notes
-/// the versions that two nodes store, and later looks for them on every primary.
+/// Checks during the faults and the recovery that the nodes do not all call the data safe while a primary lacks an acknowledged
+/// write. It notes the stored versions that were acknowledged, and later looks for them on every primary.
 /// </summary>
 internal sealed class VerdictWatch(Testbed testbed)
 {
@@ -25,6 +26,7 @@ internal sealed class VerdictWatch(Testbed testbed)
     private static readonly TimeSpan ExpiresWithin = TimeSpan.FromDays(1);
 
     private readonly Queue<Sample> _samples = [];
+    private readonly HashSet<(PartitionId Partition, Dot Dot)> _acknowledged = [];
     private TimeSpan? _lackingSince;
     private bool _isStopped;
 
@@ -34,6 +36,7 @@ internal sealed class VerdictWatch(Testbed testbed)
 
     public async Task Run()
     {
+        testbed.Nodes.OnWriteAcknowledged = OnAcknowledged;
         for (var sampleAt = Now; !_isStopped && Violations.Count == 0; await testbed.World.Delay(LookEvery))
         {
             Look();
@@ -43,7 +46,19 @@ internal sealed class VerdictWatch(Testbed testbed)
         }
     }
 
-    public void Stop() => _isStopped = true;
+    public void Stop()
+    {
+        _isStopped = true;
+        testbed.Nodes.OnWriteAcknowledged = null;
+    }
+
+    private void OnAcknowledged(ReplicaProtocol.StoreReplica write)
+    {
+        foreach (var state in write.Others.Select(other => other.Set).Prepend(write.Set))
+        {
+            foreach (var sibling in state.Siblings) _acknowledged.Add((write.Partition, sibling.Dot));
+        }
+    }
 
     private void Look()
     {
@@ -66,7 +81,7 @@ internal sealed class VerdictWatch(Testbed testbed)
         if (missing.Exists(write => sample.Hints.Contains((write.Node, write.Key))) || Now - _lackingSince >= MaxUnnoticed)
             Violations.Add(
                 $"all nodes call the data safe at {Now}, but {missing[0].Node} lacks {missing[0].Version} of {missing[0].Key}, "
-                + $"which two nodes had at {sample.TakenAt} ({missing.Count} such)");
+                + $"which was acknowledged before {sample.TakenAt} ({missing.Count} such)");
     }
 
     /// <summary>This is when <c>kv status</c> says so. A paused node would not answer it.</summary>
@@ -81,18 +96,21 @@ internal sealed class VerdictWatch(Testbed testbed)
 
     private Sample TakeSample()
     {
-        var holders = new Dictionary<StoredVersion, int>();
+        var versions = new List<StoredVersion>();
         var hints = new HashSet<(NodeId, BucketKey)>();
         foreach (var node in StoredObjects.Serving(testbed.Nodes).Where(IsReadable))
         {
             foreach (var (key, value) in StoredObjects.Records(node))
             {
                 if (DataKeys.TryReadHint(key, out var hint)) hints.Add((hint.Primary, hint.Key));
-                foreach (var version in VersionsIn(node, key, value)) holders[version] = holders.GetValueOrDefault(version) + 1;
+                versions.AddRange(VersionsIn(node, key, value).Where(IsAcknowledged));
             }
         }
-        return new Sample(Now, [.. holders.Where(held => held.Value >= 2).Select(held => held.Key)], hints);
+        return new Sample(Now, [.. versions.Distinct()], hints);
     }
+
+    /// <summary>A write with an unknown outcome may reach some primaries at any time, and the others much later.</summary>
+    private bool IsAcknowledged(StoredVersion version) => _acknowledged.Contains((version.Partition, version.Dot));
 
     private static IEnumerable<StoredVersion> VersionsIn(KvNode node, byte[] key, byte[] value)
     {
