@@ -2,12 +2,10 @@ using KvStore.Core.AntiEntropy;
 using KvStore.Core.Calls;
 using KvStore.Core.Causality;
 using KvStore.Core.Identity;
-using KvStore.Core.Links;
 using KvStore.Core.Placement;
 using KvStore.Core.Replication;
 using KvStore.Node.AntiEntropy;
 using KvStore.Node.Disk;
-using KvStore.Node.Links;
 using KvStore.Node.Settings;
 using KvStore.Node.Tests.Disk;
 using KvStore.Wire;
@@ -192,15 +190,6 @@ public sealed class FillExchangeSpec
 
         Assert.IsType<ExchangeMessage.Sums>(LastSent(host));
         Assert.Equal(98, host.Published.OfType<ReplicaExchanges.Ended>().Count());
-    }
-
-    [Fact]
-    public void A_step_is_still_delivered_after_a_pause_that_does_not_close_the_link()
-    {
-        var link = new LinkOptions();
-        var longestPause = 2 * link.GreetingsToHangUp * link.GreetEvery;
-
-        Assert.True(LinkTraffic.BudgetOf(StepOf(NoSums)) > longestPause);
     }
 
     private static ReplicaExchanges ExchangesOf(RecordingReplicaHost host) =>

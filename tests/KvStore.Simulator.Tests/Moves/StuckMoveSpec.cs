@@ -9,7 +9,7 @@ using KvStore.Simulator.Machines;
 
 namespace KvStore.Simulator.Tests.Moves;
 
-/// <summary>Other ring changes and the restart of a source do not delay a move.</summary>
+/// <summary>Other ring changes, the restart of a source and a short network partition do not delay a move.</summary>
 public sealed class StuckMoveSpec : MovingPartitionTests
 {
     private const string LongTimeout = "kv-store.anti-entropy.timeout = 1h";
@@ -93,6 +93,29 @@ public sealed class StuckMoveSpec : MovingPartitionTests
     [Fact]
     public void A_fill_continues_when_its_source_has_restarted_during_the_exchange() => Run(async () =>
     {
+        await UntilMiddleOfFill();
+        Cluster.Crash(Departing, CrashKind.Silent);
+
+        await ReturnsAndMoves();
+    }, LongTimeout);
+
+    [Fact]
+    public void A_fill_continues_after_a_network_partition_that_is_too_short_to_close_its_link() => Run(async () =>
+    {
+        await UntilMiddleOfFill();
+        Cluster.Isolate(Departing);
+        await World.Delay(TimeSpan.FromSeconds(6));
+        Assert.Equal(MovePhase.WriteBothReadOld, Ring.PhaseOf(Partition));
+        Assert.True(Cluster.Node(Receiver)!.Peers.IsLinked(Cluster.Id(Departing)));
+        var healed = World.Now;
+
+        await Moved();
+
+        Assert.InRange(World.Now - healed, TimeSpan.Zero, TimeSpan.FromSeconds(20));
+    }, LongTimeout);
+
+    private async Task UntilMiddleOfFill()
+    {
         await BeginLeave();
         await InstallAndIsolate();
 
@@ -100,10 +123,7 @@ public sealed class StuckMoveSpec : MovingPartitionTests
         for (var key = Keys; key < Keys + 4; key++) await Put(key, bytes: 600_000);
         Cluster.HealAll();
         await Until(() => Enumerable.Range(Keys, 4).Any(key => !StateOn(Receiver, KeyOf(key)).IsEmpty));
-        Cluster.Crash(Departing, CrashKind.Silent);
-
-        await ReturnsAndMoves();
-    }, LongTimeout);
+    }
 
     private async Task<RingCommands.Outcome> OutcomeAt(int node, object command) =>
         (await Cluster.Node(node)!.RingOwner.Ask<RingCommands.Answered>(command, Timeout.InfiniteTimeSpan)).Outcome;
