@@ -94,10 +94,19 @@ public sealed class RefillSpec(ITestOutputHelper output)
     }
 
     [Fact]
-    public void Anti_entropy_refills_a_large_partition_at_half_the_rate_or_more()
+    public void Anti_entropy_refills_a_large_partition_at_half_the_rate_or_more() => RefillOnePartition(valueBytes: 100);
+
+    [Fact]
+    public void Anti_entropy_refills_a_partition_over_a_slow_link_at_half_the_rate_or_more()
+    {
+        _bandwidth = LowBandwidth;
+        RefillOnePartition(valueBytes: 2000);
+    }
+
+    private void RefillOnePartition(int valueBytes)
     {
         const int Keys = 8192;
-        Compare("abc", "c", Heal, () => Write(RedisCluster.Default, "{tag}", Keys, bytes: 100));
+        Compare("abc", "c", Heal, () => Write(RedisCluster.Default, "{tag}", Keys, valueBytes));
 
         async Task<TimeSpan> Heal(int node)
         {

@@ -1,3 +1,5 @@
+using KvStore.Core.Links;
+
 namespace KvStore.Core.AntiEntropy;
 
 /// <summary>Size limits and timing of exchanges.</summary>
@@ -23,4 +25,19 @@ public sealed record ExchangeOptions
 
     /// <summary>The approximate limit on the bytes of states in one message. A larger state is sent alone.</summary>
     public long BytesPerMessage { get; init; } = 1L << 20;
+
+    /// <summary>Limits a message of small states.</summary>
+    internal int ReadsPerMessage { get; init; } = 64;
+
+    /// <summary>An exchange moves one message in each round trip, so a distant peer gets larger ones.</summary>
+    internal ExchangeOptions ForDistance(TimeSpan roundTrip, int maxScale)
+    {
+        var scale = LinkWindow.Scale(roundTrip, milliseconds: 20, maxScale);
+        return this with
+        {
+            KeysPerMessage = KeysPerMessage * scale,
+            BytesPerMessage = BytesPerMessage * scale,
+            ReadsPerMessage = ReadsPerMessage * scale,
+        };
+    }
 }

@@ -18,8 +18,8 @@ namespace KvStore.Core.AntiEntropy;
 /// </summary>
 internal sealed class ExchangeSession
 {
-    /// <summary>Limits a message of small states, which become calls to the receiving replica.</summary>
-    private const int ReadsPerMessage = 64;
+    /// <summary>Each state becomes a call to the replica, ahead of the requests of clients.</summary>
+    private const int MaxStatesPerMerge = 2048;
 
     private readonly RingEpoch _epoch;
     private readonly HashTree _tree;
@@ -93,7 +93,7 @@ internal sealed class ExchangeSession
 
     private bool WantsRecheck => Recheck == Recheck.AfterRecentWrite ? !IsIdle : Recheck == Recheck.Always;
 
-    private int MaxStates => _options.StatesPerMessage * ReadsPerMessage;
+    private int MaxStates => _options.StatesPerMessage * _options.ReadsPerMessage;
 
     /// <summary>Whether the next push has room for the states of another read.</summary>
     private bool CanReadMore =>
@@ -363,7 +363,7 @@ internal sealed class ExchangeSession
     /// <summary>Pushes as many of the states that were read as fit into one message.</summary>
     private void PushRead(List<ExchangeEffect> effects)
     {
-        var states = TakeOneMessage(_read);
+        var states = TakeOneMessage(_read, MaxStates);
         _pushedHashes.Clear();
         foreach (var state in states)
             _pushedHashes[state.Key] = state.Set.Hash;
@@ -403,12 +403,12 @@ internal sealed class ExchangeSession
     /// <summary>A reply of release 0.4.0 can have more large objects than the replica can fetch at once.</summary>
     private void MergePulled(List<ExchangeEffect> effects)
     {
-        var merge = _sizes.MergeOf(TakeOneMessage(_pulled));
+        var merge = _sizes.MergeOf(TakeOneMessage(_pulled, MaxStatesPerMerge));
         effects.Add(IsFill ? merge with { SeenBySource = _byPeer!.Watermarks.Join(_byPeer.Origins) } : merge);
     }
 
-    private List<KeyState> TakeOneMessage(Queue<KeyState> states) =>
-        Take(states, StateBatchLimit.CountThatFit(states, _options.BytesPerMessage));
+    private List<KeyState> TakeOneMessage(Queue<KeyState> states, int most) =>
+        Take(states, StateBatchLimit.CountThatFit(states.Take(most), _options.BytesPerMessage));
 
     private void OnPushed(ExchangeMessage.Pushed pushed, List<ExchangeEffect> effects)
     {

@@ -10,6 +10,8 @@ namespace KvStore.Core.AntiEntropy;
 /// <param name="needsOne">Whether the first state fits at any size.</param>
 internal sealed class ReplyStates(long maxBytes, bool needsOne)
 {
+    private int _largeObjects;
+
     public List<KeyState> Fit { get; } = [];
 
     public List<BucketKey> Rest { get; } = [];
@@ -25,7 +27,9 @@ internal sealed class ReplyStates(long maxBytes, bool needsOne)
         foreach (var state in states.OrderBy(StateBatchLimit.SizeOf))
         {
             var size = StateBatchLimit.SizeOf(state);
-            if (size == 0 || HasRoomFor(size)) Fit.Add(state);
+            if (state.Set.Cells.IsLarge) _largeObjects++;
+            var fits = HasRoomFor(size) && _largeObjects <= StateBatchLimit.MaxLargeObjects;
+            if (size == 0 || fits) Fit.Add(state);
             else Rest.Add(state.Key);
             Room -= size;
         }

@@ -7,6 +7,9 @@ namespace KvStore.Core.AntiEntropy;
 /// </summary>
 internal static class StateBatchLimit
 {
+    /// <summary>As many as fit into a message of the usual size. A larger message has no more time for their cells.</summary>
+    public const int MaxLargeObjects = 32;
+
     /// <summary>
     /// The digest of a large object is small, but its receiver fetches the cells before it continues. Thousands in one message
     /// would outlast the exchange's timeout.
@@ -19,11 +22,16 @@ internal static class StateBatchLimit
     /// </summary>
     public static int CountThatFit(IEnumerable<KeyState> states, long bytes)
     {
-        var (count, size) = (0, 0L);
+        var count = 0;
+        var size = 0L;
+        var largeObjects = 0;
         foreach (var state in states)
         {
             size += SizeOf(state);
-            if (count > 0 && size > bytes)
+            if (state.Set.Cells.IsLarge)
+                largeObjects++;
+            var isFull = size > bytes || largeObjects > MaxLargeObjects;
+            if (count > 0 && isFull)
                 break;
             count++;
         }

@@ -66,7 +66,7 @@ internal sealed class AntiEntropyActor : ReceiveActor, IWithTimers
         var timeout = _settings.Timeout * WaitInTimeouts;
         _schedule = new ExchangeSchedule(_settings.Interval, _settings.RetryAfter, timeout, _settings.Limit)
         {
-            Affordable = node.Settings.Memory.MaxExchanges,
+            Affordable = node.Settings.Memory.MaxExchanges / node.Settings.Memory.MaxRepairScale,
         };
         _reaps = new ReapSchedule(_settings.ReapInterval, timeout, _settings.Limit);
         _ring = node.Ring.Value!;

@@ -33,6 +33,9 @@ internal sealed class ReplicaExchanges(IUpkeepRequests host, AntiEntropySettings
     /// <summary>Learns of the exchanges that this replica begins and completes.</summary>
     public ReplicaClosing? Closing { get; init; }
 
+    /// <inheritdoc cref="MemoryBudget.MaxRepairScale"/>
+    public int MaxScale { get; init; } = 1;
+
     /// <summary>Begins an exchange; <see cref="Ended"/> follows.</summary>
     public void Begin(Start start)
     {
@@ -113,7 +116,8 @@ internal sealed class ReplicaExchanges(IUpkeepRequests host, AntiEntropySettings
     private void Initiate(NodeId peer, ulong number, Action<ExchangeEnd>? onFillEnded, Recheck recheck = Recheck.Never)
     {
         var replica = host.Replica;
-        var session = new ExchangeSession(host.ExchangeEpoch, replica.Tree, replica.SeenClaim, settings.Exchange)
+        var options = OptionsFor(peer, isFill: onFillEnded is not null);
+        var session = new ExchangeSession(host.ExchangeEpoch, replica.Tree, replica.SeenClaim, options)
         {
             Lookups = host.Lookups,
             IsIdle = host.LastStoredAt is not { } stored || host.Now.Now - stored >= settings.Exchange.SecondLookAfter,
@@ -150,7 +154,7 @@ internal sealed class ReplicaExchanges(IUpkeepRequests host, AntiEntropySettings
     {
         var replica = host.Replica;
         var responder = new ExchangeResponder(
-            replica.Tree, () => host.Replica.SeenClaim, host.ExchangeEpoch, host.NewNumber(), settings.Exchange)
+            replica.Tree, () => host.Replica.SeenClaim, host.ExchangeEpoch, host.NewNumber(), OptionsFor(opening.From, isFill))
         {
             IsWhole = replica.Meta.IsWhole,
         };
@@ -165,6 +169,11 @@ internal sealed class ReplicaExchanges(IUpkeepRequests host, AntiEntropySettings
             OnTimeout = effects => effects.Add(new ExchangeEffect.End(ExchangeEnd.Timeout, 0, 0)),
         };
     }
+
+    /// <summary>A move fills more partitions at once instead, and a large one as an image.</summary>
+    private ExchangeOptions OptionsFor(NodeId peer, bool isFill) => isFill || peers is null
+        ? settings.Exchange
+        : settings.Exchange.ForDistance(peers.Distances.RoundTripTo(peer), MaxScale);
 
     /// <summary>The peer sends its next message only when it has stored the states of the last one.</summary>
     private void Receive(ExchangeSide side, ExchangeMessage message)

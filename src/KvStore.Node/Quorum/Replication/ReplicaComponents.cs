@@ -36,7 +36,10 @@ internal sealed class ReplicaComponents
         Vacancy = new ReplicaVacancy(context, this);
         Scrub = new ReplicaScrub(Driver, Disk, onDueEntryMissing: () => Reaping!.DistrustIndex(), log);
         Closing = new ReplicaClosing(Host, context.Settings.AntiEntropy, context.Current);
-        Exchanges = new ReplicaExchanges(Host, context.Settings.AntiEntropy, context.Peers) { Fill = Fill, Closing = Closing };
+        Exchanges = new ReplicaExchanges(Host, context.Settings.AntiEntropy, context.Peers)
+        {
+            Fill = Fill, Closing = Closing, MaxScale = context.Settings.Memory.MaxRepairScale,
+        };
         Fill.Exchanges = Exchanges;
         Reaping = new ReplicaReaping(Host, context.Settings.AntiEntropy) { Closing = Closing };
         Retirement = new ReplicaRetirement(Host, context.Settings.AntiEntropy);

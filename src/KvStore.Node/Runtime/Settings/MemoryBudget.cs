@@ -55,6 +55,9 @@ internal sealed record MemoryBudget(long TotalBytes, bool IsStrict)
     /// <summary>The number of exchanges up to which a node may raise its limit between sites.</summary>
     public int MaxExchanges => (int)(RequestBytes / ListingBytes);
 
+    /// <summary>The factor by which the listings and messages of a repair may grow between sites.</summary>
+    public int MaxRepairScale => (int)Math.Clamp(ExchangeBytes / (8 * MiB), 1, 4);
+
     /// <summary>The limit on the request ids and replies by which replicas recognize retries.</summary>
     public long RetryBytes => Math.Min(SpareBytes / 8, 256 * MiB);
 
