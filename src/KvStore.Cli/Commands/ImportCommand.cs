@@ -168,7 +168,7 @@ internal sealed class ImportCommand
                     HttpVerb.Remark($"resuming after {ProgressLine.Count(start.Done, "key")}");
                 var cluster = new ClusterWriter(
                     client, new RetryPolicy(bulk.Timeout, context.Cancelled), start.Session, options.KeepsExisting,
-                    isAdmin: account.Rights.Role == Role.Admin, context.Cancelled);
+                    isAdmin: account.Rights.Role == Role.Admin, context.Cancelled) { Buckets = ring.Buckets };
                 import = new Import(plan, ring, cluster, folder, start);
                 await import.Run(bulk.Rate, context.Cancelled);
                 CheckNotEmptied(plan, ring, await client.RequireRing(isFresh: true, context.Cancelled));

@@ -9,6 +9,7 @@ using KvStore.Core.Calls;
 using KvStore.Core.Identity;
 using KvStore.Core.Objects;
 using KvStore.Core.Replication;
+using KvStore.Core.Strong;
 using KvStore.Core.StrongCalls;
 
 namespace KvStore.Cli.Exports;
@@ -27,8 +28,12 @@ internal sealed class ClusterWriter(
     /// <summary>Only an admin may send batches. They would count a value from an earlier import as written, not kept.</summary>
     public bool MayBatch => isAdmin && !keepsExisting;
 
+    /// <summary>Tells whether a bucket has been emptied; null if none has.</summary>
+    public BucketCatalogue? Buckets { get; init; }
+
     /// <summary>Returns a writer for the same import that keeps existing values.</summary>
-    public ClusterWriter Keeping() => new(client, retries, session, keepsExisting: true, isAdmin, cancelled);
+    public ClusterWriter Keeping() =>
+        new(client, retries, session, keepsExisting: true, isAdmin, cancelled) { Buckets = Buckets };
 
     /// <summary>Finds out what has happened to a key that an interrupted run may have written.</summary>
     /// <param name="bucket">The key's bucket.</param>
@@ -104,7 +109,14 @@ internal sealed class ClusterWriter(
             : new RestoredPart(entry.ToMembers(), ~session, entry.IsFirst, entry.IsLast);
         var values = new RestoredValue[part is null ? rows.Count : 1];
         for (var i = 0; i < values.Length; i++) values[i] = new(rows[i].Value, rows[i].ExpiryIn(bucket, now));
-        return new RestoredKey(rows[0].Key, [.. values], Version: bucket.IsStrong ? 1u : 0u) { Part = part };
+        return new RestoredKey(rows[0].Key, [.. values], VersionIn(bucket, now)) { Part = part };
+    }
+
+    /// <summary>A batch states its versions. After a bucket was emptied, they must exceed those of its former keys.</summary>
+    private ulong VersionIn(BucketDefinition bucket, long now)
+    {
+        if (!bucket.IsStrong) return 0;
+        return Buckets?.MayHavePredecessor(bucket) == true ? StrongKeySet.FloorAt(now) : 1;
     }
 
     /// <summary>The key's leader decides, because a client may have written the key since it was read.</summary>

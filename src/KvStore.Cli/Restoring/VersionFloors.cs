@@ -2,6 +2,7 @@ using KvStore.Core.Buckets;
 using KvStore.Core.Calls;
 using KvStore.Core.Identity;
 using KvStore.Core.Placement;
+using KvStore.Core.Strong;
 
 namespace KvStore.Cli.Restoring;
 
@@ -21,7 +22,7 @@ internal static class VersionFloors
         return Enumerable.Range(0, int.MaxValue).Select(number => Key.Of($"floor{number}"))
             .DistinctBy(key => ring.PartitionOf(bucket.TokenOf(key)))
             .Take(bucket.Placement == KeyPlacement.Together ? 1 : ring.PartitionCount)
-            .Select(key => new RestoredKey(key, [], (ulong)now.ToUnixTimeMilliseconds() * 1000))
+            .Select(key => new RestoredKey(key, [], StrongKeySet.FloorAt(now.ToUnixTimeMilliseconds())))
             .Chunk(BatchKeys).Select(keys => new RestoreBatch([.. keys], Replaces: false) { RaisesFloor = true });
     }
 }

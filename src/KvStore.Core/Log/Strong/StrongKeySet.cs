@@ -43,9 +43,12 @@ internal sealed class StrongKeySet(BatchContext batch)
     {
         var floor = RestoreFloorOf(name);
         if (floor > 0 || In(name) is not { MayHavePredecessor: true } keys) return floor;
-        keys.RaiseRestoreFloor((ulong)batch.Time.WallMilliseconds * 1000);
+        keys.RaiseRestoreFloor(FloorAt(batch.Time.WallMilliseconds));
         return keys.RestoreFloor;
     }
+
+    /// <summary>Returns a version above all that a bucket has had before a time, in milliseconds since 1970.</summary>
+    public static ulong FloorAt(long time) => (ulong)time * 1000;
 
     public void RaiseFloor(ulong version)
     {
