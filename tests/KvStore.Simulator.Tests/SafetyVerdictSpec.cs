@@ -135,6 +135,30 @@ public sealed class SafetyVerdictSpec
     });
 
     [Fact]
+    public void A_late_hint_is_passed_on_to_a_primary_that_has_lost_the_write() => Run(nodes: 4, async (world, cluster) =>
+    {
+        var nodes = cluster.Nodes;
+        var ring = nodes.Ring(0)!;
+        var list = ring.PreferenceList(ring.PartitionOf(SingleAttempts.KeyOf("key", BucketName.Default)), ring.Replicas);
+        var primaries = Enumerable.Range(0, nodes.Count).Where(node => list.IsPrimary(nodes.Id(node))).ToList();
+        var fallback = Enumerable.Range(0, nodes.Count).Except(primaries).Single();
+        foreach (var away in primaries.Skip(1)) await nodes.Stop(away);
+        await world.Delay(3 * Second);
+        await (await cluster.Connect(primaries[0])).Expect("SET key v", "+OK");
+        await nodes.Stop(fallback);
+        await nodes.Stop(primaries[0]);
+        nodes.Empty(primaries[0]);
+        foreach (var primary in primaries) await nodes.Start(primary);
+        await world.Delay(10 * Second);
+        Assert.All(primaries, primary => Assert.Equal(0, nodes.Node(primary)!.Keys));
+
+        await nodes.Start(fallback);
+        await UntilAllSaySafe(world, nodes);
+
+        Assert.All(primaries, primary => Assert.Equal(1, nodes.Node(primary)!.Keys));
+    });
+
+    [Fact]
     public void A_restarted_fallback_does_not_subtract_the_copies_that_it_delivers() => Run(nodes: 4, async (world, cluster) =>
     {
         var nodes = cluster.Nodes;

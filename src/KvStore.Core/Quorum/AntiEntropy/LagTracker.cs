@@ -8,7 +8,8 @@ namespace KvStore.Core.AntiEntropy;
 /// Tracks the pairs in which a copy may lack acknowledged writes that no hint covers. Owned by one driver; not thread-safe.
 /// <para>Invariants: (1) a pair lags until an exchange that began after its last mark has completed; (2) a peer that cannot take
 /// part in exchanges does not keep this node's copy uncompared, once that has been compared with another primary; (3) what
-/// the comparison with one primary brings is passed on to the others, before they stop lagging.</para>
+/// the comparison with one primary brings is passed on to the others, before they stop lagging; (4) a comparison that may
+/// have preceded hints is repeated.</para>
 /// </summary>
 internal sealed class LagTracker
 {
@@ -30,6 +31,9 @@ internal sealed class LagTracker
     /// <summary>The pairs whose exchanges may have brought writes that the other primaries lack.</summary>
     private readonly HashSet<ExchangePair> _fetched = [];
 
+    /// <summary>The pairs whose last comparison began while hints for one of their nodes may have been undelivered.</summary>
+    private readonly HashSet<ExchangePair> _beforeHints = [];
+
     private ILookup<PartitionId, ExchangePair> _byPartition = Array.Empty<ExchangePair>().ToLookup(pair => pair.Partition);
 
     public bool IsLagging(ExchangePair pair) => _uncompared.Contains(pair) || _behind.Contains(pair);
@@ -44,6 +48,7 @@ internal sealed class LagTracker
         _unfetched.IntersectWith(pairs);
         _fetching.IntersectWith(pairs);
         _fetched.IntersectWith(pairs);
+        _beforeHints.IntersectWith(pairs);
         _byPartition = pairs.ToLookup(pair => pair.Partition);
     }
 
@@ -88,8 +93,22 @@ internal sealed class LagTracker
         return _behind.Count > before;
     }
 
-    public void OnBegun(ExchangePair pair)
+    /// <summary>
+    /// Marks and returns the pairs that were compared before their hints. A hint reaches only one primary. Another may have lost
+    /// its copy of that write, or have replaced the node that had it.
+    /// </summary>
+    public List<ExchangePair> MarkComparedBeforeHints()
     {
+        var pairs = _beforeHints.Where(pair => !IsLagging(pair)).ToList();
+        foreach (var pair in pairs) MarkMoved(pair);
+        _unfetched.UnionWith(pairs);
+        return pairs;
+    }
+
+    public void OnBegun(ExchangePair pair, bool mayPrecedeHints = false)
+    {
+        if (!mayPrecedeHints) _beforeHints.Remove(pair);
+        else if (_uncompared.Contains(pair) || _unfetched.Contains(pair)) _beforeHints.Add(pair);
         _covered.Add(pair);
         if (_unfetched.Remove(pair)) _fetching.Add(pair);
     }

@@ -184,6 +184,7 @@ internal sealed class AntiEntropyActor : ReceiveActor, IWithTimers
     {
         _schedule.Observe(_node.Disk.Incomplete.Contains(true), _node.Peers.Health.Distances.LongestRoundTrip);
         ObserveMembers();
+        if (AreAllMembersHeard()) ScheduleLagging(_lag.MarkComparedBeforeHints());
         PublishLag();
         Begin();
         while (_reaps.TakeDue(Now) is { } partition) _replicas.Tell(new ReplicaReaping.Start(partition, Self));
@@ -213,16 +214,22 @@ internal sealed class AntiEntropyActor : ReceiveActor, IWithTimers
         var hinted = _ring.Members
             .SelectMany(member => NodeSafety.PeerDescription(_node, member.Id)?.HintsFor ?? [])
             .Concat(_node.Descriptions.OwnHintsFor).ToHashSet();
-        while (_schedule.TakeDue(Now, HasHeartbeat, peer => hinted.Contains(_self) || hinted.Contains(peer)) is { } pair)
+        while (_schedule.TakeDue(Now, HasHeartbeat, AwaitsHints) is { } pair)
         {
-            _lag.OnBegun(pair);
+            _lag.OnBegun(pair, mayPrecedeHints: AwaitsHints(pair.Peer) || !AreAllMembersHeard());
             _replicas.Tell(
                 new ReplicaExchanges.Start(pair.Partition, pair.Peer, _firstSession + ++_sessions) { Recheck = RecheckOf(pair) });
         }
 
-        // A peer without a heartbeat may have no replicas yet. The exchange would hold its place until the timeout.
-        bool HasHeartbeat(NodeId peer) => NodeSafety.PeerDescription(_node, peer) is not null;
+        bool AwaitsHints(NodeId peer) => hinted.Contains(_self) || hinted.Contains(peer);
     }
+
+    /// <summary>A peer without one may have no replicas yet. An exchange would hold its place until the timeout.</summary>
+    private bool HasHeartbeat(NodeId peer) => NodeSafety.PeerDescription(_node, peer) is not null;
+
+    /// <summary>Any other member may have hints that no heartbeat reports.</summary>
+    private bool AreAllMembersHeard() =>
+        _ring.Members.All(member => member.Id == _self || _ring.IsLost(member.Id) || HasHeartbeat(member.Id));
 
     /// <summary>Heartbeats do not report the latest hints, which arrive soon after their target has connected.</summary>
     private Recheck RecheckOf(ExchangePair pair)
