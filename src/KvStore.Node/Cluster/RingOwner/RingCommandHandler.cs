@@ -215,9 +215,6 @@ internal sealed class RingCommandHandler(
     {
         var absent = ring.Voters().Where(node => !members.IsLive(node)).ToList();
         if (renewsBuckets) return BucketRenewal.ProblemOf(ring, absent);
-
-        // This node is itself cut off, or has just started. The change is decided only if the others are reachable after all.
-        if (ring.Voters().Count() - absent.Count < ring.Majority) return null;
         return MissingQuorum.OfDeletion(ring, next, absent) is { } quorum ? RingRefusalMessages.DeletionRefused(quorum) : null;
     }
 
