@@ -177,6 +177,24 @@ public sealed class SplitBrainSpec
         });
 
     [Fact]
+    public void An_addition_that_creates_a_key_without_the_majority_leaves_its_expiry_to_the_majority() => Run(
+        nodes: 5,
+        async (world, cluster) =>
+        {
+            var sides = await Sides.Connect(cluster);
+            await sides.Split(15 * Second);
+            await sides.Majority.Expect("HSET {t}order paid 100", ":1");
+            await sides.Majority.Expect("PEXPIREAT {t}order 4102444800000", ":1");
+            await world.Delay(Second);
+
+            await sides.Minority.Expect("HSET {t}order seen 1", ":1");
+
+            await sides.Heal();
+            await sides.Majority.Expect("HMGET {t}order paid seen", "*[$100 $1]");
+            await sides.Majority.Expect("PEXPIRETIME {t}order", ":4102444800000");
+        });
+
+    [Fact]
     [Trait("Run", "Release")]
     public void A_worker_whose_pop_is_refused_is_disconnected_and_a_reader_is_not() => Run(nodes: 5, async (world, cluster) =>
     {

@@ -10,6 +10,9 @@ namespace KvStore.Core.Causality;
 /// </summary>
 public sealed class Sibling
 {
+    /// <summary>As <see cref="TouchedAt"/>, it marks an expiry that loses to every concurrent one.</summary>
+    internal static readonly HybridTimestamp ProvisionalExpiry = new(1);
+
     private RareFields? _rare;
 
     /// <summary>A tombstone's value must be empty.</summary>
@@ -89,7 +92,8 @@ public sealed class Sibling
     }
 
     /// <summary>The time that orders its expiry among concurrent ones. An increment chooses no expiry.</summary>
-    internal HybridTimestamp ExpirySetAt => IsTotal || TouchedAt > DecidedAt ? TouchedAt : DecidedAt;
+    internal HybridTimestamp ExpirySetAt =>
+        IsTotal || TouchedAt > DecidedAt || TouchedAt == ProvisionalExpiry ? TouchedAt : DecidedAt;
 
     private RareFields Rare => _rare ??= new RareFields();
 

@@ -42,14 +42,16 @@ internal static class ObjectWrites
     }
 
     /// <summary>Writes the commands' changes to an object's members, or a new object that replaces the current value.</summary>
-    public static SiblingSet Write(SiblingSet held, Members members, long expiresAt, CellWrite write, RequestId mark = default)
+    public static SiblingSet Write(
+        SiblingSet held, Members members, long expiresAt, CellWrite write, RequestId mark = default,
+        bool isExpiryProvisional = false)
     {
         var continues = members.Origin == held.Cells;
         var (decidedAt, touchedAt) = (continues ? ObjectView.HeadOf(held) : null) switch
         {
             { } before when before.ExpiresAt == expiresAt => (before.DecidedAt, before.TouchedAt),
             { } before => (before.DecidedAt, write.Timestamp.After(before.ExpirySetAt)),
-            _ => (write.Timestamp, HybridTimestamp.None),
+            _ => (write.Timestamp, isExpiryProvisional ? Sibling.ProvisionalExpiry : HybridTimestamp.None),
         };
         var head = new Sibling(write.Dot, default, isTombstone: false)
         {

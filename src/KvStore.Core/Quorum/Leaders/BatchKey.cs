@@ -78,13 +78,14 @@ internal sealed class BatchKey(BucketKey name)
     internal ConflictPolicy PolicyIn(BucketDefinition bucket) => IsRecord ? ConflictPolicy.Siblings : bucket.Conflicts;
 
     /// <summary>Returns the write for this key; null if no command changed it.</summary>
-    internal WriteRequest? Write(ConflictPolicy policy) => !IsChanged ? null : new WriteRequest
+    internal WriteRequest? Write(ConflictPolicy policy, bool isExpiryProvisional = false) => !IsChanged ? null : new WriteRequest
     {
         Value = Content.Bytes,
         IsDelete = !Content.Exists,
         Mode = WriteMode.Overwrite,
         Policy = policy,
         ExpiresAt = Content.ExpiresAt,
+        IsExpiryProvisional = isExpiryProvisional,
         Restored = Content.Restored,
         Members = Content.Members,
         RestoreMark = Content.RestoreMark,

@@ -99,6 +99,12 @@ internal sealed class CommandBatch(ImmutableArray<BatchKey> keys, BucketDefiniti
     /// <summary>Whether the bucket's split-brain protection applies to any of its calls.</summary>
     public bool NeedsMajority => Bucket.SplitBrainProtection && Any(static call => call.Function.NeedsMajority);
 
+    /// <summary>
+    /// Whether it only adds to collections, on a side without the majority. The majority may have created the same key, and a
+    /// default time to live from this side would expire that key's members.
+    /// </summary>
+    public bool LeavesExpiriesToMajority => Bucket.SplitBrainProtection && Calls[0].IsCutOff;
+
     /// <inheritdoc cref="IKeyFunction.MayRunLong"/>
     public bool MayRunLong => Any(static call => call.Function.MayRunLong);
 

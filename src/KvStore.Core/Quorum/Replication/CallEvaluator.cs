@@ -238,7 +238,7 @@ internal sealed class CallEvaluator(ReplicaState state, KeyQueues queues, Client
         if (batch.IsConditional && !batch.HasChanges) return Refuse(call, Refusal.ConditionFailed, effects);
         for (var i = 0; i < next.Length; i++)
         {
-            if (batch.Keys[i].Write(batch.Keys[i].PolicyIn(batch.Bucket)) is { } write
+            if (batch.Keys[i].Write(batch.Keys[i].PolicyIn(batch.Bucket), batch.LeavesExpiriesToMajority) is { } write
                 && !Write(call, write, ref next[i], time, effects))
                 return false;
         }

@@ -208,7 +208,8 @@ internal sealed class ClientWrites(ReplicaOptions options, RequestTable requests
         var stamp = NextStamp(time);
         if (write.Members is { } members)
         {
-            after = ObjectWrites.Write(held, members, write.ExpiresAt, new CellWrite(dot, stamp), write.RestoreMark);
+            after = ObjectWrites.Write(
+                held, members, write.ExpiresAt, new CellWrite(dot, stamp), write.RestoreMark, write.IsExpiryProvisional);
             return Refusal.None;
         }
 

@@ -87,6 +87,9 @@ internal sealed record WriteRequest
     /// <summary>For a batch: the object that is written instead of <see cref="Value"/>.</summary>
     internal Members? Members { get; init; }
 
+    /// <summary>Whether a collection that it creates takes the expiry of one that was created concurrently.</summary>
+    internal bool IsExpiryProvisional { get; init; }
+
     /// <summary>For a collection that is restored in parts: its source and progress. See <see cref="RestoredPart"/>.</summary>
     internal RequestId RestoreMark { get; init; }
 
