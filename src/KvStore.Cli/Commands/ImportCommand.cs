@@ -165,7 +165,9 @@ internal sealed class ImportCommand
                 var start = folder.Load<ImportPosition>(bulk.Unfinished, $"an earlier import of {name}")
                     ?? ImportPosition.Beginning(plan.Now);
                 if (bulk.Unfinished == ResumeMode.Resume)
-                    HttpVerb.Remark($"resuming after {ProgressLine.Count(start.Done, "key")}");
+                    HttpVerb.Remark(start.AddsAbsent
+                        ? "writing the absent keys that the last run left out"
+                        : $"resuming after {ProgressLine.Count(start.Done, "key")}");
                 var cluster = new ClusterWriter(
                     client, new RetryPolicy(bulk.Timeout, context.Cancelled), start.Session, options.KeepsExisting,
                     isAdmin: account.Rights.Role == Role.Admin, context.Cancelled) { Buckets = ring.Buckets };
@@ -182,7 +184,7 @@ internal sealed class ImportCommand
                 + "and possibly more. Run the same command with --resume to continue.");
         }
         ImportOutput.Print(context.WantsJson, plan, import?.Place, clock.Elapsed);
-        return ImportOutput.ExitCodeAfter(import?.Place.Unsure ?? 0, "key");
+        return import is null ? ExitCode.Done : ImportOutput.ExitCodeAfter(import.Place);
     }
 
     private bool Asks(ParseResult parsed) => Confirmation.IsNeeded(parsed, _yes) && !parsed.GetValue(_keep);

@@ -39,6 +39,17 @@ internal static class ImportOutput
                     ? $"\nWith --skip-refused, {things} that cannot be stored are left out and the others are imported." : ""));
     }
 
+    /// <summary>Reports the keys that a resumed import has left as they were without knowing their history.</summary>
+    public static int ExitCodeAfter(ImportPosition end)
+    {
+        var exitCode = ExitCodeAfter(end.Unsure, "key");
+        if (end.Absent.Count == 0) return exitCode;
+        HttpVerb.Remark(
+            $"left out {ProgressLine.Count(end.Absent.Count, "absent key")} near the interruption. Either clients have deleted "
+            + "them since, or the import had not written them yet. To write them, run the command with --resume once more.");
+        return ExitCode.Unknown;
+    }
+
     /// <summary>Reports the keys or items that a resumed import has kept without knowing who wrote them.</summary>
     public static int ExitCodeAfter(long unsure, string noun)
     {
@@ -53,6 +64,7 @@ internal static class ImportOutput
     public static void Print(bool wantsJson, ImportPlan plan, ImportPosition? end, TimeSpan took, string? backup = null)
     {
         var seconds = Math.Round(took.TotalSeconds, 1);
+        var existing = end?.Kept - end?.Deleted - end?.Absent.Count;
         if (wantsJson)
         {
             Json.Write(new
@@ -63,7 +75,9 @@ internal static class ImportOutput
                 values = end?.Rows,
                 buckets = plan.Buckets.Count,
                 expired = end?.Expired,
-                kept = end?.Kept,
+                kept = existing,
+                deleted = end?.Deleted,
+                absent = end?.Absent.Count,
                 repeated = plan.Repeated,
                 filtered = plan.Filtered,
                 refused = plan.Refused,
@@ -79,7 +93,8 @@ internal static class ImportOutput
                 + $"{buckets} in {seconds:0.0} s");
         (long? Count, string Why)[] left =
         [
-            (end?.Expired, "expired"), (end?.Kept, "there already"), (plan.Repeated, "again in a later row"),
+            (end?.Expired, "expired"), (existing, "there already"), (end?.Deleted, "deleted or replaced by clients meanwhile"),
+            (end?.Absent.Count, "possibly deleted by clients"), (plan.Repeated, "again in a later row"),
             (plan.Filtered, "by --bucket or --match"), (plan.Refused, "refused"),
         ];
         foreach (var (count, why) in left)

@@ -52,6 +52,10 @@ internal sealed class ClusterReader(KvClient client, RetryPolicy retries, Cancel
     public async Task<bool> HasJournal(BucketDefinition bucket) =>
         bucket.IsStrong && (await ReadStrong(new BucketKey(bucket.Name, JournalLayout.MarkerKey))).Data is not null;
 
+    /// <summary>Returns whether a strong key has no value of any type.</summary>
+    public async Task<bool> IsAbsent(BucketKey key) =>
+        await ReadStrong(key) is { Data: null, Status: not StrongStatus.WrongType };
+
     /// <summary>Returns the rows of a key from a page, or null if the key must be read.</summary>
     public IAsyncEnumerable<FileRow>? Rows(BucketDefinition bucket, StoredKey stored)
     {
@@ -60,6 +64,9 @@ internal sealed class ClusterReader(KvClient client, RetryPolicy retries, Cancel
             return StringRows(bucket, stored.Key, state).ToAsyncEnumerable();
         var now = client.WallMilliseconds;
         if (head.IsDeadAt(now)) return AsyncEnumerable.Empty<FileRow>();
+
+        // The key's leader refuses the read until the collection is complete.
+        if (RestoredPart.IsUnfinished(head.Request)) return null;
         var members = Core.Objects.Members.Of(head.Type, state.Cells).From(0).Where(member => !member.IsExpiredAt(now));
         return MemberRows(bucket, stored.Key, new ExportPage(head.Type, head.ExpiresAt, default, [.. members], Next: null));
     }

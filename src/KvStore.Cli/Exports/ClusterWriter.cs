@@ -41,9 +41,14 @@ internal sealed class ClusterWriter(
     /// <param name="began">The nodes' time at the start of the import, in Unix milliseconds.</param>
     public async Task<KeyHistory> HistoryOf(BucketDefinition bucket, ImportEntry entry, long began)
     {
-        if (bucket.IsStrong) return keepsExisting ? KeyHistory.Unchanged : KeyHistory.Unknown;
+        if (bucket.IsStrong)
+        {
+            if (await _reader.IsAbsent(new BucketKey(bucket.Name, entry.Rows[0].Key))) return KeyHistory.Absent;
+            return keepsExisting ? KeyHistory.Unchanged : KeyHistory.Unknown;
+        }
         var found = await _reader.State(bucket, entry.Rows[0].Key);
-        var isChanged = Array.Exists(found.State!.Siblings.ToArray(), sibling => sibling.Timestamp.Milliseconds >= began);
+        if (found.State!.Count == 0) return KeyHistory.Absent;
+        var isChanged = Array.Exists(found.State.Siblings.ToArray(), sibling => sibling.Timestamp.Milliseconds >= began);
         if (!isChanged) return KeyHistory.Unchanged;
         return found.IsFound || found.Status == ReadStatus.WrongType ? KeyHistory.Written : KeyHistory.Deleted;
     }

@@ -1,37 +1,13 @@
-using System.Security.Cryptography;
 using KvStore.Cli.Output;
+using KvStore.Cli.Restoring;
 using KvStore.Cli.Rows;
 using KvStore.Core.Buckets;
 using KvStore.Core.Calls;
 using KvStore.Core.Identity;
+using KvStore.Core.Objects;
 using KvStore.Core.Placement;
 
 namespace KvStore.Cli.Exports;
-
-/// <summary>The progress of an import.</summary>
-/// <param name="Session">The session in the request ids of its writes.</param>
-/// <param name="Began">The base time for TTLs, in Unix milliseconds.</param>
-/// <param name="Keys">The number of keys written.</param>
-/// <param name="Rows">The number of values written.</param>
-/// <param name="Expired">The number of keys skipped because they had expired.</param>
-/// <param name="Kept">The number of keys that kept their existing value.</param>
-internal sealed record ImportPosition(ulong Session, long Began, long Keys, long Rows, long Expired, long Kept)
-{
-    /// <summary>The buckets of its <see cref="ImportOrder"/>; null if all keys are written in the order of the file.</summary>
-    public IReadOnlyList<string>? Sorted { get; init; }
-
-    /// <summary>The <see cref="SendLimit"/>, as a number of keys in the order of writing.</summary>
-    public long Sent { get; init; }
-
-    /// <summary>The number of kept keys whose value may be from before the import.</summary>
-    public long Unsure { get; init; }
-
-    /// <summary>The number of keys, in the order of writing, that are fully processed.</summary>
-    public long Done => Keys + Expired + Kept;
-
-    public static ImportPosition Beginning(long now) =>
-        new(BitConverter.ToUInt64(RandomNumberGenerator.GetBytes(sizeof(ulong))) | 1, now, 0, 0, 0, 0);
-}
 
 /// <summary>
 /// Writes the keys of a validated file. Invariants: (1) the session is on disk before the first write; (2) the saved progress
@@ -42,6 +18,17 @@ internal sealed class Import(ImportPlan plan, Ring ring, ClusterWriter cluster, 
 {
     /// <summary>The approximate memory of a key in flight, besides its bytes.</summary>
     private const int KeyOverhead = 400;
+
+    /// <summary>
+    /// A tombstone is reaped after an exchange and a later reap pass. By default each runs every ten minutes, so both rarely fall
+    /// into this time.
+    /// </summary>
+    private const long ReapedAfterMilliseconds = 30_000;
+
+    private readonly long _sentEarlier = start.Sent;
+
+    private readonly bool _leavesAbsent =
+        !start.AddsAbsent && plan.Now - Math.Max(start.Began, start.SentSince) >= ReapedAfterMilliseconds;
 
     private ImportBatches Batches => field ??= new(ring, cluster.WriteBatch, areSorted: Place.Sorted is not null);
 
@@ -64,7 +51,8 @@ internal sealed class Import(ImportPlan plan, Ring ring, ClusterWriter cluster, 
             SaveSent(limit.Exact);
             throw;
         }
-        folder.Finish();
+        if (Place.Absent.Count > 0) folder.Save(Place.ForAbsentKeys());
+        else folder.Finish();
     }
 
     private void SaveSent(long sent)
@@ -89,6 +77,7 @@ internal sealed class Import(ImportPlan plan, Ring ring, ClusterWriter cluster, 
         var (group, groupBytes) = (new List<ImportEntry>(), 0L);
         foreach (var entry in Entries(progress, cancelled).SkipWhile(entry => !entry.IsFirst || done-- > 0))
         {
+            if (Place.AddsAbsent && entry.IsFirst && !limit.IsNextRepeated) break;
             var bytes = entry.Bytes;
             if (!limit.IsNextRepeated && entry.IsSmall && IsBatched(BucketOf(entry)))
             {
@@ -142,6 +131,9 @@ internal sealed class Import(ImportPlan plan, Ring ring, ClusterWriter cluster, 
         Expired = Place.Expired + result.Expired,
         Kept = Place.Kept + result.Kept,
         Unsure = Place.Unsure + result.Unsure,
+        Deleted = Place.Deleted + result.Deleted,
+        Absent = result.IsAbsent ? Place.Absent.With(Place.Done) : Place.Absent,
+        SentSince = Place.Done >= _sentEarlier ? plan.Now : Place.SentSince,
     };
 
     /// <summary>
@@ -182,17 +174,36 @@ internal sealed class Import(ImportPlan plan, Ring ring, ClusterWriter cluster, 
     {
         var history = await cluster.HistoryOf(BucketOf(entry), entry, Place.Began);
         if (history == KeyHistory.Unchanged) return await Write(entry, cluster);
-        if (history == KeyHistory.Deleted && LivingRows(entry).Count > 0) return new Written(entry.IsLast, Kept: 1);
+        if (LivingRows(entry).Count == 0) return new Written(entry.IsLast, Expired: 1);
+        if (history == KeyHistory.Deleted) return Written.OfDeleted(entry);
+        if (history == KeyHistory.Absent)
+            return _leavesAbsent ? new Written(entry.IsLast, Kept: 1) { IsAbsent = true } : await WriteAbsent(entry);
         var written = await Write(entry, Keeping);
         if (written.Kept == 0) return written;
         if (await cluster.Holds(BucketOf(entry), entry)) return new Written(entry.IsLast, Keys: 1, entry.Rows.Count);
         return written with { Unsure = history == KeyHistory.Unknown ? 1 : 0 };
     }
 
+    private async Task<Written> WriteAbsent(ImportEntry entry)
+    {
+        var bucket = BucketOf(entry);
+        if (bucket.IsStrong) return await Write(entry, Keeping);
+        var written = await Write(entry, cluster);
+        if (written.Keys == 0 || entry.Rows[0].Type != ObjectType.Bytes) return written;
+
+        // A node that remembers the earlier run's request acknowledges it again without writing.
+        var isStillAbsent = await cluster.HistoryOf(bucket, entry, Place.Began) == KeyHistory.Absent;
+        return isStillAbsent ? Written.OfDeleted(entry) : written;
+    }
+
     private async Task<Written> Write(ImportEntry entry, ClusterWriter writer) =>
         LivingRows(entry) is not { Count: > 0 } living ? new Written(entry.IsLast, Expired: 1)
         : await writer.Write(BucketOf(entry), entry with { Rows = living })
-            ? new Written(entry.IsLast, Keys: 1, living.Sum(row => row.Values)) { Writer = writer }
+            ? new Written(entry.IsLast, Keys: 1, living.Sum(row => row.Values))
+            {
+                Writer = writer,
+                Members = entry.IsLast ? default : default(WrittenMembers).With(living.SelectMany(row => row.Members)),
+            }
             : new Written(entry.IsLast, Kept: 1);
 
     private async Task<Written> WriteAfter(Task<Written> earlier, ImportEntry entry)
@@ -200,7 +211,14 @@ internal sealed class Import(ImportPlan plan, Ring ring, ClusterWriter cluster, 
         var before = await earlier;
         if (before.Keys == 0) return before with { IsLast = entry.IsLast };
         var part = await Write(entry, before.Writer!);
-        return part.Keys > 0 ? part with { Values = before.Values + part.Values } : part;
+        if (part.Kept > 0 && before.Members.MayHaveExpired(plan.Now))
+            return await Write(entry with { MembersBefore = 0 }, before.Writer!);
+        if (part.Keys == 0) return part with { Deleted = part.Kept };
+        return part with
+        {
+            Values = before.Values + part.Values,
+            Members = before.Members.With(entry.Rows.SelectMany(row => row.Members)),
+        };
     }
 
     /// <summary>The outcome for a group of keys, or the cumulative one for a key up to one of its entries.</summary>
@@ -208,7 +226,15 @@ internal sealed class Import(ImportPlan plan, Ring ring, ClusterWriter cluster, 
     {
         public long Unsure { get; init; }
 
+        public long Deleted { get; init; }
+
+        public bool IsAbsent { get; init; }
+
+        public WrittenMembers Members { get; init; }
+
         /// <summary>The writer of an object's first part, which must also write the others.</summary>
         public ClusterWriter? Writer { get; init; }
+
+        public static Written OfDeleted(ImportEntry entry) => new(entry.IsLast, Kept: 1) { Deleted = 1 };
     }
 }

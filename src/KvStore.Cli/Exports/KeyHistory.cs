@@ -11,6 +11,9 @@ internal enum KeyHistory
     /// <summary>It was written or deleted, and has no value now.</summary>
     Deleted,
 
+    /// <summary>There is no trace of it. It was never written, or it was deleted and its tombstone has been reaped.</summary>
+    Absent,
+
     /// <summary>Its bucket does not record when a key was written.</summary>
     Unknown,
 }

@@ -18,6 +18,7 @@ internal sealed class BackupSurvey(MergedBackup backup, RestoreSelection selecti
     private readonly Dictionary<CopyReader, string> _damage = [];
     private readonly HashSet<PartitionId> _lost = [], _doubtful = [];
     private readonly HashSet<Key> _missing = [.. selection.Keys];
+    private readonly HashSet<BucketKey> _unfinished = [];
     private string? _oversized;
 
     /// <summary>The number of keys that have a value, and of the items of tables.</summary>
@@ -61,6 +62,9 @@ internal sealed class BackupSurvey(MergedBackup backup, RestoreSelection selecti
         foreach (var bucket in backup.WithForeignKeys)
             yield return $"the reserved bucket '{bucket}' has keys that the store did not write. They are left out.";
         foreach (var key in _missing.Order()) yield return $"the backup has no value of the key {key}.";
+        foreach (var key in _unfinished)
+            yield return $"the backup has only a part of the key {key.Key} of bucket '{key.Bucket}', which was being restored or "
+                + "imported. Once restored, it gets TRYAGAIN until you import it, restore it from another backup, or delete it.";
         foreach (var table in Tables.WithStreams)
             yield return $"the stream of table {table} is not restored. If the table has none afterwards, use UpdateTable.";
     }
@@ -126,6 +130,8 @@ internal sealed class BackupSurvey(MergedBackup backup, RestoreSelection selecti
             else
                 _oversized ??= $"the key {key.Key} of bucket '{bucket}' is too large, "
                     + $"with {key.Values.Length} siblings and {key.Bytes} bytes";
+            if (key.Part is { IsLast: false }) _unfinished.Add(new BucketKey(bucket, key.Key));
+            else if (!key.IsWhole) _unfinished.Remove(new BucketKey(bucket, key.Key));
             LargestValue = Math.Max(LargestValue, key.LargestValue);
             HasArrays |= key.Part?.Members.Type == ObjectType.Array;
             Measure(key, VolumeOf(bucket));

@@ -13,7 +13,7 @@ internal sealed class BatchSender(MergedBackup backup, TargetCluster target, Res
 
     private readonly Queue<(BackupPart Part, int Keys, Task<OutcomeCounts> Answer)> _sent = new();
     private readonly uint _run = (uint)RandomNumberGenerator.GetInt32(int.MaxValue);
-    private Task<OutcomeCounts> _last = Task.FromResult(default(OutcomeCounts));
+    private PartSequence? _parts;
 
     public Dictionary<BucketName, OutcomeCounts> Done { get; } = [];
 
@@ -58,14 +58,12 @@ internal sealed class BatchSender(MergedBackup backup, TargetCluster target, Res
     }
 
     /// <summary>Writes a batch. The parts of an object are written sequentially, and its key is counted once.</summary>
-    private async Task<OutcomeCounts> Write(BucketName bucket, RestoreBatch batch, CancellationToken cancelled)
+    private Task<OutcomeCounts> Write(BucketName bucket, RestoreBatch batch, CancellationToken cancelled)
     {
-        if (batch.Keys[0].Part is not { IsFirst: false }) return await (_last = target.Write(bucket, batch, cancelled));
-        await (_last = After(_last));
-        return default;
-
-        async Task<OutcomeCounts> After(Task<OutcomeCounts> before) =>
-            await before is { Restored: 0, Replaced: 0 } ? default : await target.Write(bucket, batch, cancelled);
+        if (batch.Keys[0].IsWhole) return target.Write(bucket, batch, cancelled);
+        if (batch.Keys[0].Part!.IsFirst)
+            _parts = new PartSequence(part => target.Write(bucket, part, cancelled), () => target.WallMilliseconds);
+        return _parts!.Add(batch);
     }
 
     private async Task<PartitionId> EndOldest()

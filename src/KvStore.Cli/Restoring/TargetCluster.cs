@@ -1,3 +1,4 @@
+using System.Diagnostics;
 using System.Text.Json;
 using KvStore.Cli.Nodes;
 using KvStore.Cli.Output;
@@ -22,6 +23,7 @@ internal sealed class TargetCluster : IDisposable
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(30);
 
     private readonly FailoverClient _nodes;
+    private long _describedAt;
 
     private TargetCluster(FailoverClient nodes) => _nodes = nodes;
 
@@ -32,6 +34,9 @@ internal sealed class TargetCluster : IDisposable
     /// The nodes' time at the last <see cref="Describe"/>. Nodes of release 0.5.0 send none, so with them it is this machine's.
     /// </summary>
     public DateTimeOffset Time { get; private set; }
+
+    /// <summary>The nodes' present time, estimated from <see cref="Time"/>.</summary>
+    public long WallMilliseconds => (Time + Stopwatch.GetElapsedTime(_describedAt)).ToUnixTimeMilliseconds();
 
     /// <summary>Whether a table can stay in the status CREATING until it has all its items.</summary>
     public bool HidesUnfinishedTables => _nodes.Status.Number("level") >= ClusterVersion.V7;
@@ -53,6 +58,7 @@ internal sealed class TargetCluster : IDisposable
         Time = reply.TryGetProperty("time", out var time)
             ? DateTimeOffset.FromUnixTimeMilliseconds(time.GetInt64())
             : DateTimeOffset.UtcNow;
+        _describedAt = Stopwatch.GetTimestamp();
         return new TargetState(
             WireCodec.DecodeRing(reply.GetProperty("ring").GetBytesFromBase64()), reply.Number("value_bytes"),
             reply.Text("bucket_with_keys"), RestoreMarker.Read(reply.GetProperty("note").GetBytesFromBase64()));
@@ -176,4 +182,7 @@ internal readonly record struct OutcomeCounts(long Restored, long Replaced, long
 
     public OutcomeCounts Plus(OutcomeCounts other) =>
         new(Restored + other.Restored, Replaced + other.Replaced, Kept + other.Kept);
+
+    public OutcomeCounts Minus(OutcomeCounts other) =>
+        new(Restored - other.Restored, Replaced - other.Replaced, Kept - other.Kept);
 }

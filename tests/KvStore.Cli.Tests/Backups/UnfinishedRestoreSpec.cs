@@ -1,4 +1,5 @@
 using System.Text;
+using KvStore.Cli.Restoring;
 using KvStore.Core.Calls;
 using KvStore.Core.Identity;
 using KvStore.Core.Objects;
@@ -35,15 +36,65 @@ public sealed class UnfinishedRestoreSpec
         await Write("tags", "b", isFirst: false, isLast: false);
         Assert.Equal(":4", node.Ask("default", "SCARD tags"));
 
-        Task Write(string key, string member, bool isFirst, bool isLast)
+        Task Write(string key, string member, bool isFirst, bool isLast) =>
+            target.Write(BucketName.Default, Part(policy, key, member, isFirst, isLast), CancellationToken.None);
+    }
+
+    [Theory]
+    [InlineData("siblings")]
+    [InlineData("strong")]
+    public async Task Later_parts_leave_a_collection_that_a_client_has_deleted(string policy)
+    {
+        await using var node = await CommandNode.Start(policy);
+        using var target = await node.AsTarget();
+        foreach (var key in (string[])["deleted", "recreated"])
         {
-            var members = Members.OfSorted(ObjectType.Set, [new Member(Encoding.UTF8.GetBytes(member), default)]);
-            var restored = new RestoredKey(Key.Of(key), [default], Version: policy == "strong" ? 1u : 0u)
-            {
-                Part = new RestoredPart(members, Source: 7, isFirst, isLast),
-            };
-            return target.Write(BucketName.Default, new RestoreBatch([restored], Replaces: false), CancellationToken.None);
+            await target.Write(BucketName.Default, Part(policy, key, "a", isFirst: true, isLast: false), default);
+            Assert.Equal(":1", node.Ask("default", $"DEL {key}"));
+            if (key == "recreated") node.Ask("default", $"SADD {key} own");
+
+            var last = await target.Write(BucketName.Default, Part(policy, key, "b", isFirst: false, isLast: true), default);
+
+            Assert.Equal(new OutcomeCounts(0, 0, Kept: 1), last);
         }
+        Assert.Equal(":0", node.Ask("default", "EXISTS deleted"));
+        Assert.Equal(":1", node.Ask("default", "SCARD recreated"));
+    }
+
+    [Theory]
+    [InlineData("siblings")]
+    [InlineData("strong")]
+    public async Task A_hash_is_imported_although_the_fields_of_its_first_part_have_expired(string policy)
+    {
+        await using var node = await CommandNode.Start(policy);
+        var fields = Enumerable.Range(0, 600).Select(number =>
+            $$"""{"field":"f{{number}}","value":"{{new string('x', 500)}}","expires_at":"2001-01-01T00:00:00.000Z"}""");
+        var row = $$"""{"key":"fields","type":"hash","value":[{{string.Join(',', fields)}},{"field":"z","value":"1"}]}""";
+        await File.WriteAllTextAsync(node.PathOf("hash.jsonl"), row);
+
+        await node.Says($"import {node.PathOf("hash.jsonl")} --yes", "imported: 1 key");
+
+        Assert.Equal(":1", node.Ask("default", "HLEN fields"));
+    }
+
+    [Theory]
+    [InlineData("siblings")]
+    [InlineData("strong")]
+    public async Task An_unfinished_collection_is_not_exported_and_stays_unfinished_in_a_backup(string policy)
+    {
+        await using var node = await CommandNode.Start(policy);
+        using var target = await node.AsTarget();
+        await target.Write(BucketName.Default, Part(policy, "tags", "a", isFirst: true, isLast: false), default);
+        var export = await node.Kv($"export {node.PathOf("tags.jsonl")} --timeout 1", expected: null);
+        await node.Kv($"backup {node.PathOf("backups")}");
+        node.Ask("default", "DEL tags");
+
+        var restore = await node.Kv($"restore {node.PathOf("backups")} --key tags --yes");
+
+        Assert.StartsWith("-TRYAGAIN", node.Ask("default", "SCARD tags"), StringComparison.Ordinal);
+        Assert.Contains("only a part of the key", restore, StringComparison.Ordinal);
+        Assert.Contains("being restored or imported", export, StringComparison.Ordinal);
+        Assert.False(File.Exists(node.PathOf("tags.jsonl")));
     }
 
     [Fact]
@@ -64,4 +115,13 @@ public sealed class UnfinishedRestoreSpec
         await node.Says($"restore {node.PathOf("backups")} --table orders --as copy --merge --yes", "1 restored");
         await node.Says(export, "1 item");
     }
+
+    private static RestoreBatch Part(string policy, string key, string member, bool isFirst, bool isLast)
+    {
+        var members = Members.OfSorted(ObjectType.Set, [new Member(Encoding.UTF8.GetBytes(member), default)]);
+        return BatchOf(policy, key, new RestoredPart(members, Source: 7, isFirst, isLast));
+    }
+
+    private static RestoreBatch BatchOf(string policy, string key, RestoredPart part) =>
+        new([new RestoredKey(Key.Of(key), [default], Version: policy == "strong" ? 1u : 0u) { Part = part }], Replaces: false);
 }

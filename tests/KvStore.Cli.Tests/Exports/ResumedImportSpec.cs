@@ -33,6 +33,7 @@ public sealed class ResumedImportSpec
         Assert.Equal(":2", node.Ask("default", "SCARD tags"));
         Assert.Equal(policy == "strong" ? ":1" : ":0", node.Ask("default", "EXISTS k1"));
         Assert.Equal(policy == "strong" ? 2 : 3, resumed.Kept);
+        Assert.Equal(policy == "strong" ? 0 : 1, resumed.Deleted);
         Assert.Equal(strings + 2, resumed.Keys + resumed.Kept);
     }
 
@@ -47,6 +48,34 @@ public sealed class ResumedImportSpec
         await Import(node, ["""{"key":"k","value":"imported"}"""], start);
 
         Assert.EndsWith("imported", node.Ask("default", "GET k"), StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData("siblings")]
+    [InlineData("strong")]
+    public async Task Long_after_an_interruption_absent_keys_that_may_have_been_sent_need_a_second_resume(string policy)
+    {
+        await using var node = await CommandNode.Start(policy);
+        string[] rows =
+        [
+            """{"key":"text","value":"imported"}""", """{"key":"jobs","type":"list","value":["a"]}""",
+            """{"key":"unsent","value":"imported"}""",
+        ];
+
+        // A key whose tombstone has been reaped is like one that was never written.
+        var resumed = await Import(node, rows, ImportPosition.Beginning(now: 1_000) with { Sent = 2 });
+
+        Assert.Equal(":0", node.Ask("default", "EXISTS text jobs"));
+        Assert.Equal((1, 2), (resumed.Keys, resumed.Absent.Count));
+        Assert.Equal(ExitCode.Unknown, ImportOutput.ExitCodeAfter(resumed));
+        Assert.Equal(":1", node.Ask("default", "DEL unsent"));
+
+        var again = await Import(node, rows, Saved(node));
+
+        Assert.Equal(2, again.Keys);
+        Assert.Null(Saved(node));
+        Assert.Equal(":2", node.Ask("default", "EXISTS text jobs"));
+        Assert.Equal(":0", node.Ask("default", "EXISTS unsent"));
     }
 
     [Fact]
@@ -78,6 +107,12 @@ public sealed class ResumedImportSpec
         var import = new Import(plan, ring, writer, folder, start);
         await import.Run(rate: null, CancellationToken.None);
         return import.Place;
+    }
+
+    private static ImportPosition? Saved(CommandNode node)
+    {
+        using var folder = new WorkFolder(node.PathOf("progress"), advice: "");
+        return folder.Load<ImportPosition>(ResumeMode.Resume, "the import");
     }
 
     private static string ItemOf(string id, string value) => $$$"""{"Item":{"id":{"S":"{{{id}}}"},"v":{"S":"{{{value}}}"} } }""";

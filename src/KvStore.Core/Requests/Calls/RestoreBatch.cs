@@ -46,8 +46,8 @@ internal sealed record RestoreBatch(ImmutableArray<RestoredKey> Keys, bool Repla
 
     public bool MayRunBeforeRead => true;
 
-    /// <summary>Only a majority can tell that a key has no value to keep.</summary>
-    public bool NeedsMajority => !Replaces;
+    /// <summary>Only a majority can tell that a key has no value to keep, or has lost its earlier parts.</summary>
+    public bool NeedsMajority => !Replaces || Keys.Any(static key => !key.IsWhole);
 
     public bool HasObjects => Keys.Any(static key => key.Part is not null);
 
@@ -101,9 +101,11 @@ internal sealed record RestoreBatch(ImmutableArray<RestoredKey> Keys, bool Repla
         // Complete a partial object from another backup. Keeping it would look like success; replacing it could lose client
         // writes.
         var joins = Replaces ? part.IsOfRun(found.RestoreMark, RunId) : isBegun || RestoredPart.IsUnfinished(found.RestoreMark);
-        var continues = found.Members?.Type == members.Type && (!part.IsFirst || joins);
-        var outcome = continues || !found.Exists ? RestoreOutcome.Restored
-            : part.IsFirst ? OutcomeOf(hasOwn: !isBegun) : RestoreOutcome.Kept;
+        var continues = found.Members?.Type == members.Type && (part.IsFirst ? joins : isBegun);
+
+        // A client has deleted or replaced the earlier parts. The remaining ones would pass for the whole object.
+        if (!part.IsFirst && !continues) return RestoreOutcome.Kept;
+        var outcome = continues ? RestoreOutcome.Restored : OutcomeOf(hasOwn: found.Exists && !isBegun);
         if (outcome == RestoreOutcome.Kept) return outcome;
         if (continues)
         {

@@ -23,7 +23,9 @@ internal sealed record RestoredPart(Members Members, ulong Source, bool IsFirst 
     public const int UsualBytes = 128 * 1024;
 
     /// <summary>Splits an object, whose cells are read lazily, into parts of the usual size.</summary>
-    public static IEnumerable<RestoredKey> Split(RestoredKey key, ObjectType type, ulong source, IEnumerable<Cell> cells)
+    /// <remarks>If its saved mark says that the object was unfinished, no part is the last, so it stays unfinished.</remarks>
+    public static IEnumerable<RestoredKey> Split(
+        RestoredKey key, ObjectType type, ulong source, RequestId savedMark, IEnumerable<Cell> cells)
     {
         var (members, bytes, isFirst) = (new List<Member>(), 0L, true);
         foreach (var cell in cells)
@@ -39,7 +41,8 @@ internal sealed record RestoredPart(Members Members, ulong Source, bool IsFirst 
             members.Add(cell.ToMember());
             bytes += cell.Bytes;
         }
-        yield return key with { Part = new RestoredPart(Members.OfSorted(type, members), source, isFirst) };
+        var isComplete = !IsUnfinished(savedMark);
+        yield return key with { Part = new RestoredPart(Members.OfSorted(type, members), source, isFirst, isComplete) };
     }
 
     /// <summary>Whether a mark denotes a partial object. Only such a mark survives a client's change.</summary>

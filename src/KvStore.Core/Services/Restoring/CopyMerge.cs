@@ -79,7 +79,7 @@ internal sealed class CopyMerge(
         {
             [] => Gone(all.Siblings.ToArray().Select(one => one.IsTombstone ? 0 : one.ExpiresAt).DefaultIfEmpty().Max()),
             [{ Type: not ObjectType.Bytes } head] =>
-                RestoredPart.Split(new RestoredKey(key, [ValueOf(head)]), head.Type, all.Hash, Living(head.Type)),
+                RestoredPart.Split(new RestoredKey(key, [ValueOf(head)]), head.Type, all.Hash, head.Request, Living(head.Type)),
             var strings => [new RestoredKey(key, [.. strings.Select(ValueOf)])],
         };
 

@@ -80,7 +80,8 @@ internal sealed class LogCopies
             else
             {
                 var living = members.Cells.All(members.Type).Where(cell => !cell.ToMember().IsExpiredAt(wallMilliseconds));
-                foreach (var part in RestoredPart.Split(key, members.Type, SourceOf(value, replies), living)) yield return part;
+                foreach (var part in RestoredPart.Split(key, members.Type, SourceOf(value, replies), value.RestoreMark, living))
+                    yield return part;
             }
         }
     }
