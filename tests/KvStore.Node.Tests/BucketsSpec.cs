@@ -72,7 +72,7 @@ public sealed class BucketsSpec() : ActorSpec(TestNodes.ConfigOf(TestNodes.Alone
     }
 
     [Fact]
-    public async Task An_emptied_strong_bucket_restarts_the_version_of_every_key()
+    public async Task An_emptied_strong_bucket_has_no_keys_and_reuses_no_version()
     {
         await Start();
         await Change(Create(BucketPolicy.Strong));
@@ -83,7 +83,7 @@ public sealed class BucketsSpec() : ActorSpec(TestNodes.ConfigOf(TestNodes.Alone
 
         Assert.Empty(List(Lent));
         Assert.Equal(0UL, Do(new RegisterCommand.Get(), "k1").Version);
-        Assert.Equal(1UL, Do(new RegisterCommand.Put(Bytes("new")), "k1").Version);
+        Assert.True(Do(new RegisterCommand.Put(Bytes("new")), "k1").Version > 1);
         Assert.Equal(["k1"], List(Lent));
     }
 

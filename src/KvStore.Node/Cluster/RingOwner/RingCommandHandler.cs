@@ -215,6 +215,12 @@ internal sealed class RingCommandHandler(
     {
         var absent = ring.Voters().Where(node => !members.IsLive(node)).ToList();
         if (renewsBuckets) return BucketRenewal.ProblemOf(ring, absent);
+
+        // This node is itself cut off, or has just started. The change is decided only if the majority is reachable after all,
+        // so the nodes on this side are those that the majority would count as absent.
+        var present = ring.Voters().Except(absent).ToList();
+        var isCutOff = present.Count < ring.Majority;
+        if (isCutOff && MissingQuorum.OfDeletion(ring, next, present) is null) return null;
         return MissingQuorum.OfDeletion(ring, next, absent) is { } quorum ? RingRefusalMessages.DeletionRefused(quorum) : null;
     }
 
