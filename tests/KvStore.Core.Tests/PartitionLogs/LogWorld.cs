@@ -144,7 +144,9 @@ internal sealed class LogWorld
 
     public void Publish(Ring ring)
     {
-        Ring = ring = PartitionEpochs.Carry(Ring, ring);
+        // Carrying the current ring again would give one epoch two different rings.
+        if (!ReferenceEquals(ring, Ring)) ring = PartitionEpochs.Carry(Ring, ring);
+        Ring = ring;
         foreach (var node in Nodes) After(Delay(TimeSpan.FromMilliseconds(IsLossy ? 600 : 5)), () => node.Learn(ring));
     }
 
