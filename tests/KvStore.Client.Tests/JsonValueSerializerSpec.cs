@@ -33,6 +33,16 @@ public sealed class JsonValueSerializerSpec
     }
 
     [Fact]
+    public void A_collection_whose_comparer_would_be_lost_is_refused()
+    {
+        AssertRefused(new HashSet<string>(StringComparer.OrdinalIgnoreCase) { "Tea" }, "has a comparer");
+        AssertRefused(new[] { new SortedSet<int>(Comparer<int>.Create((a, b) => b - a)) }, "has a comparer");
+        AssertRefused(new Catalog(new(StringComparer.OrdinalIgnoreCase)), "Catalog.Prices has a comparer");
+        AssertUnchanged(new Catalog(new(StringComparer.Ordinal) { ["Tea"] = 3 }));
+        AssertUnchanged(new SortedSet<string> { "tea" });
+    }
+
+    [Fact]
     public void Collections_without_a_setter_come_back_with_their_comparers_and_without_their_initial_items()
     {
         var cart = new Cart { Items = { "tea" }, Prices = { ["Tea"] = 3 } };
@@ -165,6 +175,8 @@ public sealed class JsonValueSerializerSpec
         Assert.Equal(plain, Write(value));
         Assert.Equal(plain, Write(Read<T>(plain)));
     }
+
+    private sealed record Catalog(Dictionary<string, int> Prices);
 
     private sealed class Unwritable
     {

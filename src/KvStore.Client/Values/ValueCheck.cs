@@ -7,7 +7,7 @@ namespace KvStore.Client.Values;
 
 /// <summary>
 /// Searches a value whose type has passed the <see cref="ContractCheck"/> for what a read would not return: an object of
-/// another type than the declared one, or <see cref="HiddenState"/>. Used for one search; not thread-safe.
+/// another type than the declared one, a comparer, or <see cref="HiddenState"/>. Used for one search; not thread-safe.
 /// </summary>
 internal sealed class ValueCheck(JsonContracts contracts)
 {
@@ -19,11 +19,16 @@ internal sealed class ValueCheck(JsonContracts contracts)
     /// <param name="value">The value.</param>
     /// <param name="declared">The type as which it will be read.</param>
     /// <param name="member">The member that holds it.</param>
-    public Loss? Find(object? value, Type declared, string member)
+    /// <param name="keepsComparer">Whether the member's owner is known to restore the comparer of this collection.</param>
+    public Loss? Find(object? value, Type declared, string member, bool keepsComparer = false)
     {
         if (value is null) return null;
         var contract = contracts.For(declared);
         if (contract.Kind == JsonTypeInfoKind.None) return FindInUntyped(value, contract, member);
+        if (!keepsComparer && CollectionComparers.CustomOf(value) is not null)
+            return new Loss(
+                member, "has a comparer, and would be read with the default one",
+                "Let the class create the collection, in a property without a setter");
         if (!Ancestors.Add(value)) return null;
         var loss = contract.Kind == JsonTypeInfoKind.Object
             ? FindInObject(value, contract, member)
@@ -66,11 +71,21 @@ internal sealed class ValueCheck(JsonContracts contracts)
         {
             var isChecked = MemberSetters.IsRestored(property) && property.CustomConverter is null
                 && NeedsCheck(property.PropertyType);
-            if (isChecked && Find(property.Get!(value), property.PropertyType, TypeNames.Of(property)) is { } loss) return loss;
+            if (!isChecked) continue;
+            var held = property.Get!(value);
+            var keepsComparer = CollectionComparers.CustomOf(held) is { } comparer
+                && CollectionComparers.AreAlike(comparer, ComparerAfterRead(value, contract, property));
+            if (Find(held, property.PropertyType, TypeNames.Of(property), keepsComparer) is { } loss) return loss;
         }
         return contracts.HiddenStateOf(contract).FindLost(value) is { } lost
             ? new Loss(TypeNames.Of(lost), "is not stored, and would be read with another value", "Mark it with [JsonInclude]")
             : null;
+    }
+
+    private static object? ComparerAfterRead(object owner, JsonTypeInfo contract, JsonPropertyInfo property)
+    {
+        var copy = JsonSerializer.Deserialize(JsonSerializer.SerializeToUtf8Bytes(owner, contract), contract)!;
+        return CollectionComparers.CustomOf(property.Get!(copy));
     }
 
     private static Loss Unlisted(Type actual, Type declared, string member) => new(

@@ -1,0 +1,36 @@
+using System.Collections.Concurrent;
+using System.Reflection;
+
+namespace KvStore.Client.Values;
+
+/// <summary>Finds the comparers of the framework's collections, which JSON does not store. Thread-safe.</summary>
+internal static class CollectionComparers
+{
+    private static readonly ConcurrentDictionary<Type, Source?> Sources = [];
+
+    /// <summary>Returns a collection's comparer, or null if it has none or behaves like one with the default.</summary>
+    public static object? CustomOf(object? collection)
+    {
+        if (collection is null || Sources.GetOrAdd(collection.GetType(), SourceOf) is not { } source) return null;
+        var comparer = source.Property.GetValue(collection);
+        var isOrdinalEquality = source.Default is EqualityComparer<string> && StringComparer.Ordinal.Equals(comparer);
+        return isOrdinalEquality || Equals(comparer, source.Default) ? null : comparer;
+    }
+
+    /// <summary>A constructor may create a new comparer each time, and few comparers override Equals.</summary>
+    public static bool AreAlike(object comparer, object? other) =>
+        comparer.Equals(other) || (comparer is not StringComparer && comparer.GetType() == other?.GetType());
+
+    /// <summary>A class of the application has none, because its own constructor chooses the comparer.</summary>
+    private static Source? SourceOf(Type collection)
+    {
+        if (collection.Namespace?.StartsWith("System.Collections", StringComparison.Ordinal) != true) return null;
+        var property = collection.GetProperty("Comparer") ?? collection.GetProperty("KeyComparer");
+        if (property?.PropertyType.GenericTypeArguments is not [var key]) return null;
+        var sorts = property.PropertyType.GetGenericTypeDefinition() == typeof(IComparer<>);
+        var defaults = (sorts ? typeof(Comparer<>) : typeof(EqualityComparer<>)).MakeGenericType(key);
+        return new Source(property, defaults.GetProperty(nameof(Comparer<>.Default))?.GetValue(null));
+    }
+
+    private sealed record Source(PropertyInfo Property, object? Default);
+}
