@@ -38,7 +38,9 @@ internal static class DataCommands
                 var parsed = verbContext.Parsed;
                 CheckAlone(parsed, request, absent, unchanged, context, version, sibling);
                 CheckAlone(parsed, request, unchanged, context, version, sibling);
-                var (key, token, seen) = (KeyOf(name, parsed), TokenOf(parsed, context), TokenOf(parsed, unchanged));
+                var key = KeyOf(name, parsed);
+                var token = TokenOf(parsed, context);
+                var seen = TokenOf(parsed, unchanged);
                 var bytes = await ValueOf(parsed.GetValue(value)!, verbContext.Cancelled);
                 var life = TimeToLiveOf(parsed.GetValue(ttl));
                 var options = request.Put(name, parsed);
@@ -81,7 +83,9 @@ internal static class DataCommands
             {
                 var parsed = verbContext.Parsed;
                 CheckAlone(parsed, request, unchanged, context, version);
-                var (key, token, seen) = (KeyOf(name, parsed), TokenOf(parsed, context), TokenOf(parsed, unchanged));
+                var key = KeyOf(name, parsed);
+                var token = TokenOf(parsed, context);
+                var seen = TokenOf(parsed, unchanged);
                 var options = request.Put(name, parsed);
                 await using var client = await DataAccess.Connect(verbContext, request.Timeout(parsed));
                 var strong = await StrongKeyVerbs.Find(client, options.Bucket);
