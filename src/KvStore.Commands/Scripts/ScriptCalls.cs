@@ -31,7 +31,7 @@ internal sealed class ScriptCalls(
     /// <summary>Whether the function that has run was registered with the flag <c>allow-oom</c>.</summary>
     public bool FunctionAllowsOom { get; set; }
 
-    /// <summary>Collects the keys of the commands that only read; null if nobody needs them.</summary>
+    /// <summary>Collects the keys of the commands that only read; null if they are not needed.</summary>
     public HashSet<ReadOnlyMemory<byte>>? KeysRead { get; init; }
 
     public bool HasTooManyKeys => keys.Undeclared.HasTooManyKeys;

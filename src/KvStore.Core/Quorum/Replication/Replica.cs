@@ -25,7 +25,7 @@ namespace KvStore.Core.Replication;
 /// outcome is unknown, and mints no dot until the new one is durable; (4) a call is acknowledged only after the store that
 /// contains it, and reads do not see that store earlier; (5) only a complete primary replies "not found"; (6) the tree
 /// reflects the states that are stored or being stored; (7) on a full disk, it admits only deletes and the calls that ask for
-/// the reserve, whoever sends them.</para>
+/// the reserve, from any sender.</para>
 /// <para><see cref="PendingStores"/> asserts invariants 1, 2 and 4. The protocol simulator checks 3 and 6 under crashes and
 /// damage; see <c>SimulationSpec</c>.</para>
 /// <para>Based on Riak KV's vnode. Incarnations prevent a replica that has lost data from minting a dot that it has used before,
