@@ -1,6 +1,5 @@
 using System.Buffers.Binary;
 using System.Text;
-using KvStore.Core.HandoffStreams;
 using KvStore.Core.Hints;
 using KvStore.Core.Identity;
 using KvStore.Core.Objects;
@@ -36,7 +35,6 @@ internal static class DataKeys
     private const byte JournalArea = 0x20;
     private const byte MetaArea = 0x00;
     private const byte TreeArea = 0x01;
-    private const byte HandoffArea = 0x02;
     private const byte LostArea = 0x03;
     private const byte IngestionArea = 0x04;
     private const byte ImageArea = 0x07;
@@ -199,18 +197,6 @@ internal static class DataKeys
     {
         bucket = default;
         return key.Length > PartitionHeader && TryReadBucket(key[PartitionHeader..^1], out bucket);
-    }
-
-    /// <summary>The progress of a stream that fills this partition.</summary>
-    public static byte[] Handoff(HandoffId handoff)
-    {
-        var start = InPartition(handoff.Partition, HandoffArea);
-        var key = new byte[start.Length + NodeId.Size + sizeof(uint) + sizeof(ulong)];
-        start.CopyTo(key, 0);
-        handoff.Source.Write(key.AsSpan(start.Length));
-        BinaryPrimitives.WriteUInt32BigEndian(key.AsSpan(start.Length + NodeId.Size), handoff.Epoch.Generation);
-        BinaryPrimitives.WriteUInt64BigEndian(key.AsSpan(start.Length + NodeId.Size + sizeof(uint)), handoff.Epoch.Number);
-        return key;
     }
 
     /// <summary>A partition's states with their pages, indexes and counts, which move as one image: areas 0x10 to 0x1F.</summary>

@@ -15,7 +15,6 @@ using KvStore.Node.Decisions;
 using KvStore.Node.Disk;
 using KvStore.Node.Gossip;
 using KvStore.Node.Handoff;
-using KvStore.Node.HandoffStreams;
 using KvStore.Node.Health;
 using KvStore.Node.Hints;
 using KvStore.Node.Images;
@@ -120,14 +119,6 @@ internal sealed class NodeComponents
             Hints = hints,
             Images = images,
             Logs = context.Logs,
-            Streams = new StreamContext(settings.Id, Disk, replicas, _node.Ring, _node.Peers.Link)
-            {
-                Health = _node.Peers.Health,
-                Options = StreamContext.DefaultOptions.WithinLink(settings.Links.MaxBytes),
-                ReplicaOptions = _node.ReplicaOptions,
-            },
-            OperationOn = (preferenceList, request, requester) =>
-                RegisterRewriteActor.Props(context, preferenceList, request, requester),
         };
         StartLogs(context, moves, images);
         StartRepairs(new RepairContext(_node, replicas, context.Logs.Parent, _ringOwner));

@@ -1,6 +1,5 @@
 using System.Collections.Immutable;
 using KvStore.Core.Gossip;
-using KvStore.Core.HandoffStreams;
 using KvStore.Core.Health;
 using KvStore.Core.Identity;
 using KvStore.Core.Links;
@@ -10,7 +9,7 @@ using KvStore.Core.Placement;
 namespace KvStore.Wire;
 
 /// <summary>
-/// The node-level messages: the handshake, ring changes, hints, handoff streams, and the batches that carry them.
+/// The node-level messages: the handshake, ring changes, hints, and the batches that carry them.
 /// </summary>
 internal static class NodeProtocol
 {
@@ -166,7 +165,4 @@ internal static class NodeProtocol
 
     /// <summary>The reply to one round of <c>BootstrapRequest</c>.</summary>
     public sealed record BootstrapResponse(NodeId From, uint Round, BootstrapReply Answer) : IWireMessage;
-
-    /// <summary>A message of a handoff.</summary>
-    public sealed record HandoffEnvelope(NodeId From, HandoffMessage Message) : IWireMessage;
 }

@@ -9,7 +9,6 @@ using KvStore.Core.Coordination;
 using KvStore.Core.Counting;
 using KvStore.Core.Elections;
 using KvStore.Core.Gossip;
-using KvStore.Core.HandoffStreams;
 using KvStore.Core.Health;
 using KvStore.Core.Identity;
 using KvStore.Core.Links;
@@ -54,7 +53,6 @@ internal static class WireSamples
 
     private static readonly Ring Settled = RingPlanner.Create(
         Cluster, [new RingMember(A, "a:4053", "r1", 100, RingMemberStatus.Valid), RingMember.Of(B, "b:4053", "r2")], 64, 2);
-    private static readonly HandoffId Handoff = new(Partition, A, B, Epoch);
 
     public static IEnumerable<(string Name, IWireMessage Message)> All =>
     [
@@ -394,14 +392,6 @@ internal static class WireSamples
         ("hints-found", new NodeProtocol.HintsFound(A, [BucketName.Create("db3")])),
         ("ask-founding", new NodeProtocol.BootstrapRequest(A, 7)),
         ("founding-answered", new NodeProtocol.BootstrapResponse(B, 7, BootstrapReply.IsMember)),
-        ("handoff-request", new NodeProtocol.HandoffEnvelope(B, new HandoffMessage.Request(Handoff, 5, Key))),
-        ("handoff-first", new NodeProtocol.HandoffEnvelope(B, new HandoffMessage.Request(Handoff, 5, null))),
-        ("handoff-batch", new NodeProtocol.HandoffEnvelope(A, new HandoffMessage.Batch(
-            Handoff, 5, 1, Key,
-            [HandoffItem.Of(Key, State), HandoffItem.Of(Key, new AcceptorState<RegisterValue>(High, Low, Value))], true,
-            VersionVector.Of(Dot)))),
-        ("handoff-ack", new NodeProtocol.HandoffEnvelope(B, new HandoffMessage.Acknowledge(Handoff, 5, 1))),
-        ("handoff-cancel", new NodeProtocol.HandoffEnvelope(B, new HandoffMessage.Cancel(Handoff, 5))),
         ("drain", new NodeProtocol.Drain(IsReply: true)),
         ("who-are-you", new NodeProtocol.IdentityRequest(Cluster, B)),
         ("batch", new NodeProtocol.Batch(new LinkBatch(0xFEED, 0xBEEF, 12, 9, WantsAck: true, TimeSpan.FromSeconds(77),

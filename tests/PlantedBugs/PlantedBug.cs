@@ -13,7 +13,6 @@ internal sealed class PlantedBug : IDisposable
 {
     private static readonly FieldInfo? Switch = Type.GetType("KvStore.Core.Planted, KvStore.Core")?.GetField("Bug");
     private static readonly Lock Gate = new();
-    private static string? _enabled;
 
     private PlantedBug()
     {
@@ -27,9 +26,6 @@ internal sealed class PlantedBug : IDisposable
         Set(name);
         return new PlantedBug();
     }
-
-    /// <summary>For the few bugs that also need a simulated driver to misbehave.</summary>
-    public static bool IsEnabled(string name) => _enabled == name;
 
     /// <summary>Whether a failure comes from an assertion or from a check in the product, and not from an accident.</summary>
     public static bool IsDetectedBy(Exception? failure) =>
@@ -45,7 +41,6 @@ internal sealed class PlantedBug : IDisposable
     /// <summary>The engine does not reference Core, so its patches read the name from the runtime.</summary>
     private static void Set(string? name)
     {
-        _enabled = name;
         Switch!.SetValue(null, name);
         AppContext.SetData("PlantedBug", name);
     }

@@ -143,7 +143,7 @@ internal static class RingEndpoints
         {
             schema = 1,
             filling = transfers.In.Select(partition => partition.Value).Order(),
-            sending = transfers.Out.Select(stream => new { partition = stream.Partition.Value, to = stream.Receiver.ToString() }),
+            sending = transfers.Out.Select(fill => new { partition = fill.Partition.Value, to = fill.Receiver.ToString() }),
             images = node.Moves.Images.Select(image => new
             {
                 partition = image.Partition.Value,

@@ -3,7 +3,7 @@ using KvStore.Core.Placement;
 
 namespace KvStore.Wire.Formats;
 
-/// <summary>Node-level messages: numbers 60 to 79.</summary>
+/// <summary>Node-level messages: numbers 60 to 79 (69 is retired).</summary>
 internal static class NodeFormats
 {
     public static readonly MessageFormat[] All = [.. Handshakes(), .. Ring(), .. Transfers()];
@@ -226,14 +226,6 @@ internal static class NodeFormats
             },
             static (ref WireReader reader) => new(
                 reader.Node(), (uint)reader.Number(uint.MaxValue), reader.Choice<BootstrapReply>())),
-        new MessageFormat<NodeProtocol.HandoffEnvelope>(
-            69,
-            static (writer, message) =>
-            {
-                writer.Node(message.From);
-                writer.Handoff(message.Message);
-            },
-            static (ref WireReader reader) => new(reader.Node(), reader.Handoff())),
     ];
 
     /// <summary>

@@ -78,15 +78,6 @@ public sealed class ImageScheduleSpec
     }
 
     [Fact]
-    public void Below_cluster_version_6_moves_begin_without_images()
-    {
-        Begin(ClusterVersion.V5);
-
-        Assert.Empty(Requests);
-        Assert.Single(_effects.OfType<MoveEffect.Propose>());
-    }
-
-    [Fact]
     public void An_image_is_adopted_only_by_the_move_that_it_was_taken_for()
     {
         var waiting = Begin(ClusterVersion.V6);

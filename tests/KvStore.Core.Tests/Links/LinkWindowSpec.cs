@@ -1,5 +1,4 @@
 using KvStore.Core.Handoff;
-using KvStore.Core.HandoffStreams;
 using KvStore.Core.Links;
 
 namespace KvStore.Core.Tests.Links;
@@ -26,23 +25,6 @@ public sealed class LinkWindowSpec
         Assert.Single(Send(queue, bytes: 1));
         queue.OnAcknowledged(10);
         Assert.Equal(10, Send(queue, bytes: 1).Count);
-    }
-
-    [Theory]
-    [InlineData(1, 16, 224)]
-    [InlineData(16, 4, 224)]
-    [InlineData(128, 1, 112)]
-    public void The_streams_of_a_source_share_their_window(int streams, int batches, int kibibytes) =>
-        Assert.Equal((batches, kibibytes << 10), new HandoffOptions().WindowOf(Far, streams));
-
-    [Theory]
-    [InlineData(1, 8)]
-    [InlineData(32, 224)]
-    public void The_streams_of_a_source_fit_into_half_of_a_link(int linkMebibytes, int batchKibibytes)
-    {
-        var options = new HandoffOptions().WithinLink(linkMebibytes << 20);
-        Assert.Equal(batchKibibytes << 10, options.BatchBytes);
-        Assert.InRange(new MoveOptions().MaxMoving * options.Window * options.BatchBytes, 0, linkMebibytes << 19);
     }
 
     [Theory]

@@ -98,7 +98,7 @@ public sealed class LargeObjectSpec
         Assert.Empty(receiver.Effects.OfType<ReplicaEffect.Fetch>());
         Assert.Equal((Refusal.None, expected), (receiver.Refusal, receiver.Shown));
 
-        void Fill() => receiver.Step(call => receiver.Replica.OnStreamed(
+        void Fill() => receiver.Step(call => receiver.Replica.OnMergeFromSource(
             call, TestReplica.Epoch, Nodes.SomeKey, source.State, source.State.Context, receiver.Now, receiver.Effects));
     }
 

@@ -39,7 +39,7 @@ public sealed class LostObjectSpec
         source.Step(_ => source.Replica.OnPageLost(Nodes.SomeKey, source.Now, source.Effects));
         source.Merge(primaries.All[2].State);
         joiningNode.Step(
-            call => joiningNode.Replica.OnStreamed(
+            call => joiningNode.Replica.OnMergeFromSource(
                 call, TestReplica.Epoch, Nodes.SomeKey, streamed, streamed.Context, joiningNode.Now, joiningNode.Effects));
         Assert.Equal((Refusal.Busy, "acknowledged=2 old=1"), (joiningNode.Refusal, joiningNode.Shown));
     }

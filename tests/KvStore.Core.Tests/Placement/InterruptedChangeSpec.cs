@@ -264,6 +264,9 @@ public sealed class InterruptedChangeSpec
         {
             switch (effect)
             {
+                case MoveEffect.AskImage image when IsLive(image.Receiver):
+                    _moveCoordinator.OnImagePrepared(image.Receiver, image.Partition, image.Epoch, IsLive, effects);
+                    break;
                 case MoveEffect.AskFence fence:
                     _moveCoordinator.OnFenced(fence.Primary, fence.Partition, fence.Epoch, IsLive, effects);
                     break;

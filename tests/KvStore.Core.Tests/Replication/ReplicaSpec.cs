@@ -314,27 +314,27 @@ public sealed class ReplicaSpec
     }
 
     [Fact]
-    public void A_stream_does_not_make_a_replica_complete_that_has_lost_a_streamed_key()
+    public void A_fill_does_not_make_a_replica_complete_that_has_lost_a_key()
     {
         var replica = Ready(isWhole: false);
         replica.OnDamageFound(SomeKey, _effects);
-        Assert.False(replica.OnFilled(VersionVector.Of(Dot(B, 5)), fillSuffices: true, _effects));
+        Assert.False(replica.OnFilled(fillSuffices: true, _effects));
         Assert.True(replica.Meta is { IsWhole: false, Watermarks.IsEmpty: true });
 
         replica.OnExchangeCompleted(B, new SeenClaim(VersionVector.Of(Dot(B, 5)), VersionVector.Empty), [B], _effects);
         Assert.True(replica.Meta is { IsWhole: true, MustCompare: false });
-        Assert.True(replica.OnFilled(VersionVector.Of(Dot(B, 5)), fillSuffices: true, _effects));
+        Assert.True(replica.OnFilled(fillSuffices: true, _effects));
     }
 
     [Fact]
     public void An_incomplete_primary_that_stays_in_a_move_becomes_complete_only_by_exchanges()
     {
         var replica = Ready(isWhole: false);
-        Assert.False(replica.OnFilled(VersionVector.Of(Dot(B, 5)), fillSuffices: false, _effects));
+        Assert.False(replica.OnFilled(fillSuffices: false, _effects));
         Assert.True(replica.Meta is { IsWhole: false, Watermarks.IsEmpty: true });
 
         replica.OnExchangeCompleted(B, new SeenClaim(VersionVector.Empty, VersionVector.Empty), [B], _effects);
-        Assert.True(replica.OnFilled(VersionVector.Empty, fillSuffices: false, _effects));
+        Assert.True(replica.OnFilled(fillSuffices: false, _effects));
     }
 
     [Fact]
@@ -344,7 +344,7 @@ public sealed class ReplicaSpec
         var recovered = new RingEpoch(Epoch.Generation + 1, Epoch.Number + 7);
         replica.OnFence(NextCall(), recovered, ReplicaRole.Primary, _effects);
         Assert.False(replica.Meta.IsWhole);
-        replica.OnFilled(VersionVector.Empty, fillSuffices: true, _effects);
+        replica.OnFilled(fillSuffices: true, _effects);
         Assert.False(replica.Meta.IsWhole);
 
         replica.OnExchangeCompleted(B, new SeenClaim(VersionVector.Empty, VersionVector.Empty), [B], _effects);
@@ -565,7 +565,7 @@ public sealed class ReplicaSpec
         var next = Epoch.Next();
         replica.OnFence(NextCall(), next, ReplicaRole.Primary, _effects);
         replica.OnFenceSaved(next, _effects);
-        replica.OnStreamed(NextCall(), next, SomeKey, set, VersionVector.Of(seenBySource), Now, _effects);
+        replica.OnMergeFromSource(NextCall(), next, SomeKey, set, VersionVector.Of(seenBySource), Now, _effects);
         Settle(replica, held);
     }
 

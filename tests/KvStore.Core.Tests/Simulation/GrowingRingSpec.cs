@@ -33,7 +33,7 @@ public sealed class GrowingRingSpec(ITestOutputHelper output)
         Assert.Empty(SimRuns.Run(WithNumbers(seed, r: 3, w: 1) with { Terms = false }));
 
     [Fact]
-    public void A_wiped_primary_does_not_become_complete_from_the_stream_of_a_departing_primary() =>
+    public void A_wiped_primary_does_not_become_complete_by_a_fill_from_a_departing_primary() =>
         Assert.Empty(SimRuns.Run(Growing(seed: 1248) with { Terms = false }));
 
     [Fact]

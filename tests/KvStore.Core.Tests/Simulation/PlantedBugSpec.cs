@@ -41,7 +41,7 @@ public sealed class PlantedBugSpec(ITestOutputHelper output)
         OperationsPerClient = 30,
     });
 
-    /// <summary>The next phase and the stream's snapshot must wait for calls that were admitted before the fence.</summary>
+    /// <summary>The next phase and the fill must wait for calls that were admitted before the fence.</summary>
     [Theory]
     [Trait("Run", "Planted")]
     [InlineData("FenceNotDrained")]
@@ -61,10 +61,19 @@ public sealed class PlantedBugSpec(ITestOutputHelper output)
 
     [Theory]
     [Trait("Run", "Planted")]
-    [InlineData("SnapshotBeforeFence")]
-    [InlineData("HandedOverBeforeDurable")]
+    [InlineData("FillBeforeFence")]
+    [InlineData("FailedExchangeFills")]
     public void A_defect_of_moves_is_caught(string bug) =>
         CatchWith(bug, options => options with { Moves = true, Strict = true, OperationsPerClient = 40 });
+
+    /// <summary>The receiver must crash while it stores the last states, so its disk is slow.</summary>
+    [Theory]
+    [Trait("Run", "Planted")]
+    [InlineData("HandedOverBeforeDurable")]
+    public void A_fill_that_ends_before_its_states_are_stored_is_caught(string bug) => CatchWith(bug, options => options with
+    {
+        Moves = true, Strict = true, Crashes = true, OperationsPerClient = 40, LoadMilliseconds = 3_000,
+    });
 
     [Theory]
     [Trait("Run", "Planted")]
@@ -100,7 +109,7 @@ public sealed class PlantedBugSpec(ITestOutputHelper output)
         "LeaseJumpAfterLoss" => 2_126,
         "DotReused" => 671,
         "EmptyReplicaVotes" => 1_076,
-        "SnapshotBeforeFence" => 1_221,
+        "FillBeforeFence" => 1_221,
         "FenceNotDrained" => 529,
         _ => 1,
     };

@@ -12,6 +12,9 @@ internal sealed class SimAntiEntropy(SimNode node)
 {
     private const int KeysPerStep = 3;
 
+    /// <summary>A link reports lost messages within this time, which ends the exchange of a fill.</summary>
+    private static readonly TimeSpan LossNoticedAfter = TimeSpan.FromMilliseconds(500);
+
     private static readonly ExchangeOptions Options = new()
     {
         SecondLookAfter = TimeSpan.FromMilliseconds(100),
@@ -26,6 +29,8 @@ internal sealed class SimAntiEntropy(SimNode node)
     private readonly HashSet<ReapRound> _abandoned = [];
     private readonly SimClosing _closing = new(node);
     private int _sessions;
+
+    private bool IsUnfilled => !node.Replica!.Meta.IsWhole && node.Ring.IsBeingFilled(node.List.Partition, node.Id);
 
     public void ExchangeWithAnyPeer()
     {
@@ -46,6 +51,9 @@ internal sealed class SimAntiEntropy(SimNode node)
         if (Peers().Contains(peer))
             Exchange(peer, completed);
     }
+
+    /// <summary>Starts an exchange with the source of a fill.</summary>
+    public void BeginFill(NodeId source, Action<ExchangeEnd> ended) => Exchange(source, onFillEnded: ended);
 
     public void Reap()
     {
@@ -113,24 +121,43 @@ internal sealed class SimAntiEntropy(SimNode node)
     private IEnumerable<NodeId> Peers() =>
         node.List.IsPrimary(node.Id) ? node.List.WriteTargets.Where(other => other != node.Id) : [];
 
-    private void Exchange(NodeId peer, Action? completed = null)
+    private void Exchange(NodeId peer, Action? completed = null, Action<ExchangeEnd>? onFillEnded = null)
     {
         var number = ++_sessions;
         var replica = node.Replica!;
-        var session = new ExchangeSession(replica.ConfirmedFence, replica.Tree, replica.SeenClaim, Options);
-        void Run(Action<List<ExchangeEffect>> told) => Perform(told, new Side(
-            peer,
-            message => node.World.Send(node.Id, peer, to => to.OnExchange(node.Id, number, message, Back)),
-            session.OnListed, session.OnRead, session.OnMerged, session.OnRecheck, completed));
         var life = node.Life;
+        var answeredStep = 0;
+        var session = new ExchangeSession(replica.ConfirmedFence, replica.Tree, replica.SeenClaim, Options)
+        {
+            IsFill = onFillEnded is not null,
+            IsUnfilled = IsUnfilled,
+        };
+        Run(session.Start);
+        if (!session.IsFill)
+            node.Later(TimeSpan.FromSeconds(20), () => Run(session.OnTimeout));
+
+        void Run(Action<List<ExchangeEffect>> told) => Perform(told, new Side(
+            peer, Send, session.OnListed, session.OnRead, session.OnMerged, session.OnRecheck, completed, onFillEnded));
+
+        void Send(ExchangeMessage message)
+        {
+            node.World.Send(node.Id, peer, to => to.OnExchange(node.Id, number, message, Back));
+            if (session.IsFill)
+                node.Later(LossNoticedAfter, () => EndIfUnanswered(message));
+        }
+
+        void EndIfUnanswered(ExchangeMessage message)
+        {
+            if (answeredStep < message.Step)
+                Run(session.OnTimeout);
+        }
+
         void Back(ExchangeMessage answer)
         {
+            answeredStep = Math.Max(answeredStep, answer.Step);
             if (node.Life == life)
                 Run(effects => session.OnMessage(answer, effects));
         }
-
-        Run(session.Start);
-        node.Later(TimeSpan.FromSeconds(20), () => Run(session.OnTimeout));
     }
 
     /// <summary>Handles a message of an exchange that a peer initiated.</summary>
@@ -143,13 +170,17 @@ internal sealed class SimAntiEntropy(SimNode node)
             var replica = node.Replica!;
             var opening = (ulong)node.World.Random.NextInt64();
             _responders.Add((from, number), responder = new ExchangeResponder(
-                replica.Tree, () => replica.SeenClaim, replica.ConfirmedFence, opening, Options));
+                replica.Tree, () => replica.SeenClaim, replica.ConfirmedFence, opening, Options)
+            {
+                IsWhole = replica.Meta.IsWhole,
+                IsUnfilled = () => IsUnfilled,
+            });
         }
 
         Perform(effects => responder.OnMessage(message, effects), new Side(
             from,
             answer => node.World.Send(node.Id, from, _ => back(answer)),
-            responder.OnListed, responder.OnRead, responder.OnMerged, _ => { }, null));
+            responder.OnListed, responder.OnRead, responder.OnMerged, _ => { }, null, null));
     }
 
     private void Perform(Action<List<ExchangeEffect>> told, Side side)
@@ -179,7 +210,7 @@ internal sealed class SimAntiEntropy(SimNode node)
                 node.Later(node.World.Milliseconds(0, 5), () => Perform(then => side.OnRead(Read(read.Keys), then), side));
                 break;
             case ExchangeEffect.Merge merge:
-                Merge(merge.States, held => Perform(then => side.OnMerged(held, then), side));
+                Merge(merge, held => Perform(then => side.OnMerged(held, then), side));
                 break;
             case ExchangeEffect.Forget forget:
                 node.Tell((replica, then) =>
@@ -189,6 +220,9 @@ internal sealed class SimAntiEntropy(SimNode node)
                 node.World.Trace(node.Id, () => $"exchange with {side.Peer.Low} complete");
                 node.Tell((replica, then) => replica.OnExchangeCompleted(side.Peer, raise.ByPeer, Peers(), then));
                 side.Completed?.Invoke();
+                break;
+            case ExchangeEffect.End end:
+                side.Ended?.Invoke(end.Outcome);
                 break;
         }
     }
@@ -218,21 +252,26 @@ internal sealed class SimAntiEntropy(SimNode node)
             : [.. states.Where(state => !state.Set!.IsEmpty).Select(state => new KeyState(state.Key, state.Set!))];
     }
 
-    private void Merge(IReadOnlyList<KeyState> states, Action<IReadOnlyList<KeyState>?> done)
+    private void Merge(ExchangeEffect.Merge merge, Action<IReadOnlyList<KeyState>?> done)
     {
         var held = new List<KeyState>();
-        var waiting = states.Count;
+        var waiting = merge.States.Count;
         if (waiting == 0)
             node.Later(TimeSpan.Zero, () => done(held));
-        foreach (var state in states)
+        foreach (var (key, set) in merge.States)
         {
-            node.Merge(node.List.Epoch, state.Key, state.Set, null, (_, now) =>
-            {
-                if (now is not null)
-                    held.Add(new KeyState(state.Key, now));
-                if (--waiting == 0)
-                    done(held.Count == states.Count ? held : null);
-            });
+            if (merge.SeenBySource is { } seen)
+                node.MergeFromSource(key, set, seen, now => OnMerged(key, now));
+            else
+                node.Merge(node.List.Epoch, key, set, null, (_, now) => OnMerged(key, now));
+        }
+
+        void OnMerged(BucketKey key, SiblingSet? now)
+        {
+            if (now is not null)
+                held.Add(new KeyState(key, now));
+            if (--waiting == 0)
+                done(held.Count == merge.States.Count ? held : null);
         }
     }
 
@@ -243,5 +282,6 @@ internal sealed class SimAntiEntropy(SimNode node)
         Action<IReadOnlyList<KeyState>?, List<ExchangeEffect>> OnRead,
         Action<IReadOnlyList<KeyState>?, List<ExchangeEffect>> OnMerged,
         Action<List<ExchangeEffect>> OnRecheck,
-        Action? Completed);
+        Action? Completed,
+        Action<ExchangeEnd>? Ended);
 }

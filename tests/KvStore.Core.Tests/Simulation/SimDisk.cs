@@ -1,5 +1,4 @@
 using KvStore.Core.Causality;
-using KvStore.Core.HandoffStreams;
 using KvStore.Core.Identity;
 using KvStore.Core.Paxos;
 using KvStore.Core.Placement;
@@ -38,8 +37,6 @@ internal sealed class SimDisk
 
     public SiblingSet Durable(BucketKey key) => _durable.States.GetValueOrDefault(key, SiblingSet.Empty);
 
-    public HandoffProgress ProgressOf(HandoffId handoff) => _logged.Progress.GetValueOrDefault(handoff);
-
     public void Store(BucketKey key, SiblingSet set, IReadOnlyList<NodeId> fallbackFor, TimeSpan now)
     {
         Damaged.Remove(key);
@@ -58,8 +55,6 @@ internal sealed class SimDisk
 
     public void NoteHint(BucketKey key, NodeId primary, TimeSpan now) =>
         Log(image => image.Hint(key, primary, counts: false, now));
-
-    public void SaveProgress(HandoffId handoff, HandoffProgress progress) => Log(image => image.Progress[handoff] = progress);
 
     public void RemoveHint(BucketKey key, NodeId primary) => Log(image =>
     {
@@ -123,8 +118,6 @@ internal sealed class SimDisk
 
         public Dictionary<BucketKey, Dictionary<NodeId, SimHint>> Hints { get; private init; } = [];
 
-        public Dictionary<HandoffId, HandoffProgress> Progress { get; private init; } = [];
-
         public AcceptorState<RegisterValue> Register { get; set; } = AcceptorState<RegisterValue>.Empty;
 
         public ReplicaMeta? Meta { get; set; }
@@ -143,7 +136,6 @@ internal sealed class SimDisk
         {
             States = new(States),
             Hints = Hints.ToDictionary(entry => entry.Key, entry => entry.Value.ToDictionary()),
-            Progress = new(Progress),
             Register = Register,
             Meta = Meta,
             Starts = Starts,

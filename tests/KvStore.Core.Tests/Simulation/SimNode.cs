@@ -5,7 +5,6 @@ using KvStore.Core.Clocks;
 using KvStore.Core.Coordination;
 using KvStore.Core.Deletes;
 using KvStore.Core.Elections;
-using KvStore.Core.HandoffStreams;
 using KvStore.Core.Hints;
 using KvStore.Core.Identity;
 using KvStore.Core.Placement;
@@ -89,7 +88,9 @@ internal sealed class SimNode(SimWorld world, NodeId id)
         {
             ReadCached = ReadCached,
         };
-        (_antiEntropy, _handoff, _hints) = (new SimAntiEntropy(this), new SimHandoff(this), new SimHints(this));
+        _antiEntropy = new SimAntiEntropy(this);
+        _handoff = new SimHandoff(this, _antiEntropy);
+        _hints = new SimHints(this);
         (Health, Router, Candidacy) = (new SimHealth(this), new SimRouter(this), new SimCandidacy(this));
         World.NoticeFaults();
         Registers = new SimRegisters(this, meta.Fence);
@@ -168,11 +169,11 @@ internal sealed class SimNode(SimWorld world, NodeId id)
     public void OnExchange(NodeId from, int session, ExchangeMessage message, Action<ExchangeMessage> back) =>
         _antiEntropy.OnMessage(from, session, message, back);
 
-    /// <summary>Fills the partition from another node. The move coordinator repeats the request until it is done.</summary>
-    public void FillFrom(NodeId source, RingEpoch epoch) => IfUp(() =>
+    /// <summary>Fills the partition from other nodes. The move coordinator repeats the request until it is done.</summary>
+    public void Fill(IEnumerable<NodeId> sources, RingEpoch epoch) => IfUp(() =>
     {
         CatchUp(epoch);
-        _handoff.FillFrom(source, epoch);
+        _handoff.Fill(sources, epoch);
     });
 
     /// <summary>Writes the strong key back to the old and the new primaries.</summary>
@@ -181,8 +182,6 @@ internal sealed class SimNode(SimWorld world, NodeId id)
         CatchUp(epoch);
         Registers.MoveRegisters(() => World.Ring.OnStrongDataMoved(Id, epoch));
     });
-
-    public void OnHandoff(HandoffMessage message) => _handoff.OnMessage(message);
 
     /// <summary>Replies, if possible, to a fallback that wants to hand over the dots that it minted.</summary>
     public void AskSeen(RingEpoch epoch, Action<(Incarnation PrimaryIncarnation, VersionVector Seen)> answer)
@@ -204,21 +203,6 @@ internal sealed class SimNode(SimWorld world, NodeId id)
     public void MarkDirty(NodeId primary) => _hints.MarkDirty(primary);
 
     public void LeaveNote(NodeId primary, BucketKey key) => _hints.LeaveNote(primary, key);
-
-    /// <summary>
-    /// Called when all of the source's data is stored here. The replica's own completeness flag is not enough for the ring: it
-    /// may have been a primary before, and missed the writes made while it was not.
-    /// </summary>
-    public void OnFilled(RingEpoch epoch, VersionVector seen)
-    {
-        if (List.Epoch != epoch || Replica!.ConfirmedFence != epoch || Replica.Role != ReplicaRole.Primary)
-            return;
-        var isFilled = Replica.OnFilled(seen, Ring.FillSuffices(List.Partition, Id), _effects);
-        Perform();
-        SyncNow();
-        if (isFilled)
-            World.Ring.OnFilled(Id, epoch);
-    }
 
     /// <summary>The copy of the partition is lost, and the next start notices.</summary>
     public void Wipe()
@@ -318,11 +302,12 @@ internal sealed class SimNode(SimWorld world, NodeId id)
         Perform();
     }
 
-    public void Streamed(RingEpoch epoch, BucketKey key, SiblingSet set, VersionVector seen, Action<bool> done)
+    /// <summary>Merges a state from the source of a fill. Replies with the resulting state, or null if it is rejected.</summary>
+    public void MergeFromSource(BucketKey key, SiblingSet set, VersionVector seen, Action<SiblingSet?> done)
     {
-        CatchUp(epoch);
         World.History.OnReached(Id, key, set);
-        Replica!.OnStreamed(Call(effect => done(effect is ReplicaEffect.Stored)), epoch, key, set, seen, Time, _effects);
+        var call = Call(effect => done(effect is ReplicaEffect.Stored stored ? stored.Held ?? set : null));
+        Replica!.OnMergeFromSource(call, Replica.Fence, key, set, seen, Time, _effects);
         Perform();
     }
 

@@ -142,8 +142,7 @@ internal sealed class SimRing
     private void AskFill(MoveEffect.AskFill fill)
     {
         _filling.Add((fill.Fill.Receiver, fill.Epoch));
-        foreach (var source in fill.Fill.Sources)
-            _world.After(_world.Milliseconds(1, 50), () => _world.Node(fill.Fill.Receiver).FillFrom(source, fill.Epoch));
+        _world.After(_world.Milliseconds(1, 50), () => _world.Node(fill.Fill.Receiver).Fill(fill.Fill.Sources, fill.Epoch));
     }
 
     private void Decide(Ring ring)

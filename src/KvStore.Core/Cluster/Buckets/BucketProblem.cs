@@ -21,6 +21,6 @@ public enum BucketProblem
     /// <summary>The cluster has the maximum number of buckets.</summary>
     TooMany = 6,
 
-    /// <summary>Partitions are moving, and their streams may carry keys that the change would delete.</summary>
+    /// <summary>Partitions are moving, and their transfers may carry keys that the change would delete.</summary>
     Moving = 7,
 }

@@ -9,7 +9,7 @@ namespace KvStore.Core.Placement;
 /// <param name="New">Its primaries after the move.</param>
 /// <param name="Fills">One fill for each added primary of any bucket. If the number of primaries shrinks, also one for each that
 /// stays.</param>
-/// <param name="Bytes">The estimated number of bytes to stream; 0 if the planner had no estimate.</param>
+/// <param name="Bytes">The estimated number of bytes to copy; 0 if the planner had no estimate.</param>
 internal sealed record PartitionMove(
     PartitionId Partition,
     ImmutableArray<NodeId> Old,
@@ -83,7 +83,7 @@ internal sealed record PartitionMove(
 
     /// <summary>
     /// Whether a copy moves to a site that has another primary, which may hold the only other copy of a write. It is then
-    /// streamed to all primaries.
+    /// copied to all primaries.
     /// </summary>
     private static bool MayCollapse(Ring ring, NodeId from, NodeId to, ImmutableArray<NodeId> next) =>
         ring.SiteOf(from) != ring.SiteOf(to) && next.Count(node => ring.SiteOf(node) == ring.SiteOf(to)) > 1;

@@ -21,7 +21,7 @@ internal sealed record RingPlan(
     /// <summary>The number of partitions whose owner changes.</summary>
     public int OwnersChanged => Next.Owners.Zip(Next.NextOwners).Count(pair => pair.First != pair.Second);
 
-    /// <summary>The estimated number of bytes to stream.</summary>
+    /// <summary>The estimated number of bytes to copy.</summary>
     public long Bytes => Moves.Sum(move => move.Bytes);
 
     /// <summary>Set if a member that the plan declares lost may have writes that no reachable member has.</summary>

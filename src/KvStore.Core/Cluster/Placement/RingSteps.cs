@@ -97,7 +97,7 @@ internal static class RingSteps
 
     /// <summary>
     /// Applies a bucket change, producing the same ring with another catalogue. This is allowed while partitions move, because
-    /// the move coordinator repeats any proposal that it displaces. A change that deletes keys is refused then, because a stream
+    /// the move coordinator repeats any proposal that it displaces. A change that deletes keys is refused then, because a move
     /// from an earlier epoch would bring the keys back. The rows of a strong bucket carry its epoch, so it can be dropped.
     /// <paramref name="vacant"/> contains the databases that were just found to have no keys.
     /// </summary>
@@ -144,14 +144,14 @@ internal static class RingSteps
         return null;
     }
 
-    /// <summary>Whether a bucket change may delete keys that a stream carries.</summary>
+    /// <summary>Whether a bucket change may delete keys that a move copies.</summary>
     private static bool ConflictsWithMoves(Ring ring, BucketChange change)
     {
         // A source reads a key, the bucket is emptied, and the receiver stores the key under the new epoch. The key is back.
         if (change is BucketChange.Empty)
             return true;
 
-        // Likewise, the key would appear in the next bucket of that name. Strong keys are not streamed.
+        // Likewise, the key would appear in the next bucket of that name. Strong keys need no fill.
         if (change is BucketChange.Drop drop && ring.Buckets.Find(drop.Name) is not { IsStrong: true })
             return true;
 

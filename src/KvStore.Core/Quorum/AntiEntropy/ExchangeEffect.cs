@@ -40,8 +40,8 @@ internal abstract record ExchangeEffect
         public long LoadedBytes { get; init; }
 
         /// <summary>
-        /// In a fill, the events that the source has seen. Those that its state lacks are removed (Replica.OnStreamed), and a
-        /// state may be empty. Otherwise null.
+        /// In a fill, the events that the source has seen. Those that its state lacks are removed
+        /// (Replica.OnMergeFromSource), and a state may be empty. Otherwise null.
         /// </summary>
         public VersionVector? SeenBySource { get; init; }
     }

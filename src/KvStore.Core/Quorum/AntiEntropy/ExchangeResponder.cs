@@ -44,6 +44,9 @@ internal sealed class ExchangeResponder
     /// <summary>Whether the local replica is complete. If it ceases to be, its new tree ends the exchange.</summary>
     public bool IsWhole { get; init; }
 
+    /// <summary>Returns whether the local replica is a new primary that is not complete yet.</summary>
+    public Func<bool> IsUnfilled { get; init; } = static () => false;
+
     /// <summary>Handles a request from the initiator.</summary>
     public void OnMessage(ExchangeMessage message, List<ExchangeEffect> effects)
     {
@@ -74,8 +77,7 @@ internal sealed class ExchangeResponder
                 OnRead([], effects);
                 break;
             case ExchangeMessage.Complete when _byInitiator is { } seenClaim && _tree.IsComplete:
-                effects.Add(new ExchangeEffect.RaiseWatermarks(seenClaim));
-                effects.Add(new ExchangeEffect.End(ExchangeEnd.Complete, 0, 0));
+                OnComplete(seenClaim, effects);
                 break;
             default:
                 Reply(new ExchangeMessage.Failed(), effects);
@@ -170,6 +172,15 @@ internal sealed class ExchangeResponder
         _byInitiator = open.SeenClaim;
         var seenClaim = _seenClaim();
         Reply(new ExchangeMessage.Opened(_tree.Depth, _tree.Root, seenClaim), effects);
+    }
+
+    private void OnComplete(SeenClaim byInitiator, List<ExchangeEffect> effects)
+    {
+        // Only an initiator removes the keys that its peer has reaped. A new primary may have some from its time as a fallback
+        // or an earlier primary, and would serve them once its replies to others had made it complete.
+        if (!IsUnfilled())
+            effects.Add(new ExchangeEffect.RaiseWatermarks(byInitiator));
+        effects.Add(new ExchangeEffect.End(ExchangeEnd.Complete, 0, 0));
     }
 
     private bool IsWithinTree(ExchangeMessage.GetSums get) =>

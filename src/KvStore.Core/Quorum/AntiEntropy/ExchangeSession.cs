@@ -400,7 +400,6 @@ internal sealed class ExchangeSession
             _pulled.Enqueue(new KeyState(key, SiblingSet.Empty));
     }
 
-    /// <summary>A reply of release 0.4.0 can have more large objects than the replica can fetch at once.</summary>
     private void MergePulled(List<ExchangeEffect> effects)
     {
         var merge = _sizes.MergeOf(TakeOneMessage(_pulled, MaxStatesPerMerge));

@@ -177,7 +177,7 @@ internal sealed class IncarnationClosing(NodeId self, PartitionId partition, Tim
         if (ring.Level < ClusterVersion.V6)
             return false;
 
-        // A stream moves a write from a member that has not replied to one that has. Both would confirm, and neither reply
+        // A fill moves a write from a member that has not replied to one that has. Both would confirm, and neither reply
         // would account for the write.
         if (ring.IsChanging)
             return false;

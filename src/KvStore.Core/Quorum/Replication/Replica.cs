@@ -255,7 +255,7 @@ internal sealed class Replica
     /// from this replica's time as a fallback are removed if the source has seen them and no longer holds them. Replies with
     /// Stored or Refused.
     /// </summary>
-    public void OnStreamed(
+    public void OnMergeFromSource(
         CallId call, RingEpoch epoch, BucketKey key, SiblingSet set, VersionVector seenBySource, ReplicaTime time,
         List<ReplicaEffect> effects)
     {
@@ -623,6 +623,5 @@ internal sealed class Replica
     }
 
     /// <inheritdoc cref="ReplicaState.OnFilled"/>
-    public bool OnFilled(VersionVector seenBySources, bool fillSuffices, List<ReplicaEffect> effects) =>
-        _state.OnFilled(seenBySources, fillSuffices, effects);
+    public bool OnFilled(bool fillSuffices, List<ReplicaEffect> effects) => _state.OnFilled(fillSuffices, effects);
 }

@@ -28,7 +28,7 @@ public sealed record ReplicaMeta(
     public static readonly ReplicaMeta StandIn = ToBeFilled with { Role = ReplicaRole.Fallback };
 
     /// <summary>
-    /// Whether data was lost, so that only exchanges with all other primaries, and no stream, can make the replica complete.
+    /// Whether data was lost, so that only exchanges with all other primaries, and no fill, can make the replica complete.
     /// </summary>
     public bool MustCompare { get; init; }
 

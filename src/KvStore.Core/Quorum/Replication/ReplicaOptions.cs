@@ -20,9 +20,6 @@ internal sealed record ReplicaOptions
     /// </summary>
     public int SmallObjectBytes { get; init; } = 1 << 10;
 
-    /// <summary>The maximum bytes of cells with which a handoff sends a large object in full.</summary>
-    public int MaxStreamedObjectBytes => 16 * SmallObjectBytes;
-
     /// <summary>The approximate bytes of cells that one step of a fetch requests.</summary>
     public int FetchStepBytes { get; init; } = 128 << 10;
 

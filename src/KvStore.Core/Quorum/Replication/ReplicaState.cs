@@ -144,16 +144,15 @@ internal sealed class ReplicaState(ReplicaMeta stored, HashTree tree, ReplicaOpt
     /// <summary>
     /// Called when the replica has everything that the sources of its fill had. Unless it has lost data, it is now complete.
     /// </summary>
-    /// <param name="seenBySources">The events that the sources of streams had seen. An exchange has recorded its own.</param>
     /// <param name="fillSuffices">See <see cref="PartitionRoles.FillSuffices"/>.</param>
     /// <param name="effects">Receives the effects.</param>
     /// <returns>Whether the ring may advance. If not, the caller retries: only an exchange restores lost data, and the departing
     /// node may be the last one that has it.</returns>
-    public bool OnFilled(VersionVector seenBySources, bool fillSuffices, List<ReplicaEffect> effects)
+    public bool OnFilled(bool fillSuffices, List<ReplicaEffect> effects)
     {
         if (Meta.IsWhole || Meta.MustCompare || !fillSuffices)
             return Meta.IsWhole;
-        Meta = Meta with { IsWhole = true, Watermarks = Meta.Watermarks.Join(seenBySources) };
+        Meta = Meta with { IsWhole = true };
         Save(effects);
         return true;
     }

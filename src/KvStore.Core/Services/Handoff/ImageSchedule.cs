@@ -71,7 +71,7 @@ internal sealed class ImageSchedule
     private static Preparation PreparationOf(Ring ring, PartitionId partition)
     {
         var move = PartitionMove.Of(ring, partition)!;
-        var fills = move.Fills.Where(fill => ring.Level >= ClusterVersion.V6 && !move.Old.Contains(fill.Receiver));
+        var fills = move.Fills.Where(fill => !move.Old.Contains(fill.Receiver));
         return new Preparation(move, ring.ImageEpochOf(partition), [.. fills]);
     }
 

@@ -14,8 +14,8 @@ namespace KvStore.Core.Handoff;
 /// primary directly or through the fill; (3) reads switch to the new primaries only after all are durably filled and a majority
 /// of the old ones has moved the strong keys; (4) replies from before an epoch that this coordinator missed are discarded,
 /// because they may belong to another change.</para>
-/// <para>These are statements about other nodes, so they are not asserted here. <c>HandoffSpec</c> checks the order of the
-/// phases, and the protocol simulator checks that a move loses no write.</para>
+/// <para>These are statements about other nodes, so they are not asserted here. <c>MoveCoordinatorSpec</c> checks the order
+/// of the phases, and the protocol simulator checks that a move loses no write.</para>
 /// </summary>
 internal sealed class MoveCoordinator(MoveOptions options)
 {

@@ -130,7 +130,7 @@ internal sealed class LinkDispatcher
         LeaderProtocol.RoutedRequest => Coordinator,
         LogProtocol.IForLog forLog => _logs?.For(forLog.Partition),
         LogProtocol.RelayedRequest => Coordinator,
-        ReplicaProtocol.FillReplica or ReplicaProtocol.MoveStrongData or NodeProtocol.HandoffEnvelope => Handoff,
+        ReplicaProtocol.FillReplica or ReplicaProtocol.MoveStrongData => Handoff,
         ReplicaProtocol.PrepareImage => Handoff,
         ReplicaProtocol.StoreReplica { FallbackFor: not null } => Hints,
         ReplicaProtocol.LeadershipRequest => Coordinator,

@@ -24,7 +24,7 @@ internal static class LinkTraffic
     public static bool ExpectsReply(IWireMessage message) => message is not (
         LogProtocol.LogEnvelope
         or GossipProtocol.Gossip or ReplicaProtocol.ExchangeStep or ReplicaProtocol.CommitReap or NodeProtocol.RingLogEnvelope
-        or NodeProtocol.HandoffEnvelope or ReplicaProtocol.FillReplica or ReplicaProtocol.ReplicaFilled
+        or ReplicaProtocol.FillReplica or ReplicaProtocol.ReplicaFilled
         or ReplicaProtocol.PrepareImage or ReplicaProtocol.ImagePrepared
         or ReplicaProtocol.MoveStrongData or ReplicaProtocol.StrongDataMoved or HealthProtocol.Probe or HealthProtocol.ProbeReply
         or HealthProtocol.LagReport or AnnouncementProtocol.RegisterInterests or AnnouncementProtocol.Announced

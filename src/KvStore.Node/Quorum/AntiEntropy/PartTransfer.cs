@@ -6,7 +6,7 @@ using KvStore.Wire;
 namespace KvStore.Node.AntiEntropy;
 
 /// <summary>
-/// Gives a peer a replica's prepared parts before an exchange or a stream copies any key. Neither sees one instant, so it could
+/// Gives a peer a replica's prepared parts before an exchange copies any key. An exchange sees no single instant, so it could
 /// otherwise pass a key before a commit and the part's record after it, and complete a primary that has neither part nor result.
 /// </summary>
 internal static class PartTransfer
@@ -17,10 +17,10 @@ internal static class PartTransfer
     /// Calls back once each part that is stored now has reached the peer or has ended here. If the peer does not store one, it
     /// calls <paramref name="failed"/> instead.
     /// </summary>
-    public static void SendPartsFirst(this IUpkeepRequests host, NodeId peer, Action then, Action? failed = null) =>
+    public static void SendPartsFirst(this IUpkeepRequests host, NodeId peer, Action then, Action failed) =>
         SendNext(host, peer, new Queue<PreparedPart>(host.Replica.Reserved.Parts.All), then, failed);
 
-    private static void SendNext(IUpkeepRequests host, NodeId peer, Queue<PreparedPart> left, Action then, Action? failed)
+    private static void SendNext(IUpkeepRequests host, NodeId peer, Queue<PreparedPart> left, Action then, Action failed)
     {
         while (left.TryDequeue(out var part))
         {
@@ -31,7 +31,7 @@ internal static class PartTransfer
             host.Ask(peer, store, reply =>
             {
                 if (reply is ReplicaProtocol.ReplicaStored) SendNext(host, peer, left, then, failed);
-                else failed?.Invoke();
+                else failed();
             });
             return;
         }

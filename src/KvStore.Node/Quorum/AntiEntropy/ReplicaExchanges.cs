@@ -27,7 +27,7 @@ internal sealed class ReplicaExchanges(IUpkeepRequests host, AntiEntropySettings
     private readonly Dictionary<ulong, ExchangeSide> _initiated = [];
     private readonly Dictionary<(NodeId From, ulong Session), ExchangeSide> _responding = [];
 
-    /// <summary>Other exchanges yield to those of a fill, and to its streams.</summary>
+    /// <summary>Other exchanges yield to those of a fill.</summary>
     public ReplicaFilling? Fill { get; init; }
 
     /// <summary>Learns of the exchanges that this replica begins and completes.</summary>
@@ -157,6 +157,7 @@ internal sealed class ReplicaExchanges(IUpkeepRequests host, AntiEntropySettings
             replica.Tree, () => host.Replica.SeenClaim, host.ExchangeEpoch, host.NewNumber(), OptionsFor(opening.From, isFill))
         {
             IsWhole = replica.Meta.IsWhole,
+            IsUnfilled = () => host.IsUnfilled,
         };
         return new ExchangeSide(opening.From, opening.Session)
         {
@@ -339,9 +340,6 @@ internal sealed class ReplicaExchanges(IUpkeepRequests host, AntiEntropySettings
 
     private void OnCompleted(ExchangeSide side, SeenClaim byPeer)
     {
-        // Only an initiator removes the keys that its peer has reaped. A new primary may have some from its time as a fallback
-        // or an earlier primary, and would serve them once its replies to others had made it complete.
-        if (!side.IsInitiator && host.IsUnfilled) return;
         host.Replica.OnExchangeCompleted(side.Peer, byPeer, host.SurvivingPeers, host.Effects);
         side.OnCompleted?.Invoke();
     }
@@ -422,7 +420,7 @@ internal sealed class ReplicaExchanges(IUpkeepRequests host, AntiEntropySettings
             });
             var fence = host.Replica.Fence;
             if (merge.SeenBySource is { } seen)
-                host.Replica.OnStreamed(call, fence, state.Key, state.Set, seen, host.Now, host.Effects);
+                host.Replica.OnMergeFromSource(call, fence, state.Key, state.Set, seen, host.Now, host.Effects);
             else host.Replica.OnMerge(call, fence, state.Key, state.Set, fallbackFor: null, host.Now, host.Effects);
         }
         if (states.Count == 0) done(held);

@@ -1,6 +1,4 @@
 using System.Collections.Immutable;
-using KvStore.Core.AntiEntropy;
-using KvStore.Core.Causality;
 using KvStore.Core.Identity;
 using KvStore.Storage.Images;
 using KvStore.Wire;
@@ -38,32 +36,10 @@ internal static class HandoffMessages
 
     /// <summary>
     /// Makes a primary compare its hash tree with each source, and record that it is complete. The reply is
-    /// <see cref="Filled"/>. After streams, there are no sources, and <paramref name="Seen"/> has what their sources had seen.
+    /// <see cref="Filled"/>.
     /// </summary>
-    public sealed record Fill(PartitionId Partition, RingEpoch Epoch, ImmutableArray<NodeId> Sources, VersionVector Seen)
-        : IRequest;
+    public sealed record Fill(PartitionId Partition, RingEpoch Epoch, ImmutableArray<NodeId> Sources) : IRequest;
 
     /// <summary>The replica is complete. The metadata that records this may not be on disk yet.</summary>
     public sealed record Filled(RingEpoch Epoch) : ILocalMessage;
-
-    /// <summary>
-    /// Prepares a stream from a replica. The reply is <see cref="SourceReady"/> if the replica is complete and has stored
-    /// everything up to the epoch's fence; otherwise there is no reply.
-    /// </summary>
-    public sealed record PrepareSource(PartitionId Partition, RingEpoch Epoch, ulong Generation, NodeId Receiver) : IRequest;
-
-    /// <summary>
-    /// The replica has stored all writes up to the fence. <paramref name="Seen"/> covers the events that it has certainly seen.
-    /// </summary>
-    public sealed record SourceReady(ulong Generation, VersionVector Seen) : ILocalMessage;
-
-    /// <summary>
-    /// Merges at least one full state from the source of a stream, with the events that the source has seen. The one reply is
-    /// <see cref="ReplicaProtocol.ReplicaStored"/> or <see cref="ReplicaProtocol.ReplicaRefused"/>.
-    /// </summary>
-    public sealed record StoreStreamed(
-        RingEpoch Epoch, PartitionId Partition, IReadOnlyList<KeyState> States, VersionVector SeenBySource) : IRequest;
-
-    /// <summary>A stream is making progress. There is no reply.</summary>
-    public sealed record BatchArrived(PartitionId Partition) : IRequest;
 }

@@ -38,18 +38,6 @@ internal sealed class ReplicaReservations(IUpkeepRequests host, ReplicaContext c
         End(held.Find(part => decided.Decision.Commits(part.Stamp)) ?? held[0], decided.Decision);
     }
 
-    /// <summary>Offers the replica as the source of a handoff, once the receiver has its parts.</summary>
-    public void PrepareSource(HandoffMessages.PrepareSource request, IActorRef requester)
-    {
-        var replica = host.Replica;
-        if (replica.ConfirmedFence < request.Epoch || !replica.Meta.IsWhole) return;
-        host.SendPartsFirst(request.Receiver, () =>
-        {
-            var ready = new HandoffMessages.SourceReady(request.Generation, replica.Seen.Watermarks.Join(replica.Origins));
-            if (replica.Meta.IsWhole) requester.Tell(ready, ActorRefs.NoSender);
-        });
-    }
-
     private bool IsValid(PreparedPart part) => part.IsValidIn(context.Ring.Buckets.Find(part.Bucket));
 
     private void End(PreparedPart part, TransactionDecision decision) => host.Replica.OnMergeMultiKey(

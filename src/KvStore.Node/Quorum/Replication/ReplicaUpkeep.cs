@@ -99,9 +99,6 @@ internal sealed class ReplicaUpkeep(ReplicaContext context, ReplicaComponents pa
             case HandoffMessages.DropKeys m when parts.Lifecycle.IsOpen: parts.Vacancy.Drop(m); break;
             case HandoffMessages.InstallImage m when parts.Lifecycle.IsOpen: parts.Vacancy.Install(m, sender); break;
             case HandoffMessages.Fill m: WhenOpen(() => parts.Fill.Fill(m, sender)); break;
-            case HandoffMessages.PrepareSource m when parts.Lifecycle.IsOpen: parts.Reservations.PrepareSource(m, sender); break;
-            case HandoffMessages.StoreStreamed m: OnStreamed(m, from); break;
-            case HandoffMessages.BatchArrived: parts.Fill.OnProgress(); break;
         }
     }
 
@@ -118,15 +115,6 @@ internal sealed class ReplicaUpkeep(ReplicaContext context, ReplicaComponents pa
         var isOpen = session.IfOpen(() => parts.Vacancy.Vacate(from.ReplyTo));
         var mayWait = !parts.Images.IsHeld && !parts.Repair.IsHeld && parts.Lifecycle.HasRoom;
         if (!isOpen && mayWait) parts.Lifecycle.Queue(request, from);
-    }
-
-    private void OnStreamed(HandoffMessages.StoreStreamed batch, Requester from)
-    {
-        if (parts.Lifecycle.IsOpen) session.ApplyRing(always: true);
-        var isAdmitted = gate.AdmitWrite(batch, from);
-        if (!isAdmitted) return;
-        parts.Fill.Store(batch, from.ReplyTo);
-        session.Perform();
     }
 
     private void OnStartExchange(ReplicaExchanges.Start start)

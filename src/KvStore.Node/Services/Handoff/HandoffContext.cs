@@ -1,12 +1,9 @@
 using Akka.Actor;
 using KvStore.Core.Identity;
-using KvStore.Core.Placement;
 using KvStore.Node.Disk;
-using KvStore.Node.HandoffStreams;
 using KvStore.Node.Images;
 using KvStore.Node.Links;
 using KvStore.Node.Membership;
-using KvStore.Node.Registers;
 using KvStore.Wire;
 
 namespace KvStore.Node.Handoff;
@@ -28,8 +25,6 @@ internal sealed record HandoffContext(
 
     public required ImageContext Images { get; init; }
 
-    public required StreamContext Streams { get; init; }
-
     public LogTable Logs { get; init; } = new();
 
     /// <summary>Sends a message to the ring owners of all members, because any of them may be coordinating the move.</summary>
@@ -38,10 +33,4 @@ internal sealed record HandoffContext(
         foreach (var member in Ring.Value!.Members)
             (member.Id == Self ? RingOwner : NodeOf(member.Id)).Tell(fact, ActorRefs.NoSender);
     }
-
-    /// <summary>
-    /// Creates the props of an actor that rewrites one strong key with the given preference list. The actor
-    /// sends <see cref="RegisterRewriteActor.RewriteDone"/> to the given reference and stops.
-    /// </summary>
-    public required Func<PreferenceList, RegisterRewriteActor.Rewrite, IActorRef, Props> OperationOn { get; init; }
 }

@@ -1,79 +1,15 @@
-using System.Collections.Immutable;
 using KvStore.Core.Buckets;
-using KvStore.Core.Causality;
 using KvStore.Core.Coordination;
 using KvStore.Core.Handoff;
-using KvStore.Core.HandoffStreams;
 using KvStore.Core.Identity;
 using KvStore.Core.Placement;
 using KvStore.Core.Tests.Placement;
 
 namespace KvStore.Core.Tests.Handoff;
 
-public sealed class HandoffSpec
+public sealed class MoveCoordinatorSpec
 {
     private readonly List<MoveEffect> _effects = [];
-    private readonly List<HandoffEffect> _stream = [];
-
-    [Fact]
-    public void A_filled_receiver_has_every_key_on_its_disk_whatever_was_lost_or_crashed()
-    {
-        var filled = 0;
-        var runs = Seeds.Run(0, 500, fresh: 5_000, seed =>
-        {
-            var world = Run(seed);
-            Assert.True(!world.IsFilled || world.HasAll);
-            Assert.True(world.HasAllItClaims, $"{world.Seen}");
-            filled += world.IsFilled ? 1 : 0;
-        });
-
-        Assert.True(filled > runs * 0.9, $"only {filled} of {runs} streams came to an end");
-    }
-
-    [Fact]
-    public void A_batch_that_does_not_begin_where_the_one_before_ended_is_not_taken()
-    {
-        var receiver = Receiving();
-        Take(receiver, number: 1, after: null, "a");
-        StoreLast(receiver);
-        Take(receiver, number: 2, after: "b", "c");
-        Assert.Single(_stream.OfType<HandoffEffect.Store>());
-        Take(receiver, number: 2, after: "a", "b");
-        Assert.Equal(2, _stream.OfType<HandoffEffect.Store>().Count());
-    }
-
-    [Fact]
-    public void Batches_are_stored_in_order_so_that_the_last_confirms_all()
-    {
-        var receiver = Receiving();
-        Take(receiver, number: 1, after: null, "a");
-        Take(receiver, number: 2, after: "a", "b", isLast: true);
-        Assert.Equal(1UL, Assert.Single(_stream.OfType<HandoffEffect.Store>()).Number);
-        StoreLast(receiver);
-        Assert.Equal(2, _stream.OfType<HandoffEffect.Store>().Count());
-        StoreLast(receiver);
-        Assert.IsType<HandoffEffect.Filled>(_stream[^1]);
-    }
-
-    [Fact]
-    public void A_batch_that_overtakes_another_is_stored_after_it_without_a_new_request()
-    {
-        var receiver = Receiving();
-        Take(receiver, number: 2, after: "a", "b", isLast: true);
-        Take(receiver, number: 1, after: null, "a");
-        StoreLast(receiver);
-        StoreLast(receiver);
-        Assert.IsType<HandoffEffect.Filled>(_stream[^1]);
-    }
-
-    [Theory]
-    [Trait("Run", "Planted")]
-    [InlineData("HandedOverBeforeDurable")]
-    public void Handing_over_before_the_disk_has_it_is_caught(string bug)
-    {
-        using var planted = PlantedBug.Enable(bug);
-        Assert.Contains(Enumerable.Range(0, 500).Select(Run), world => world.IsFilled && !world.HasAll);
-    }
 
     [Fact]
     public void A_partition_takes_its_three_epochs_one_fence_after_the_other()
@@ -193,45 +129,14 @@ public sealed class HandoffSpec
         Assert.False(Proposed().IsChanging);
     }
 
-    private static BucketKey Name(string key) => new(BucketName.Default, Key.Of(key));
-
-    private HandoffReceiver Receiving()
-    {
-        var handoff = new HandoffId(new PartitionId(3), Rings.Node(1), Rings.Node(2), new RingEpoch(1, 7));
-        var receiver = new HandoffReceiver(handoff, default, new HandoffOptions());
-        receiver.Start(1, _stream);
-        return receiver;
-    }
-
-    /// <summary>Delivers a batch of one key.</summary>
-    private void Take(HandoffReceiver receiver, ulong number, string? after, string key, bool isLast = false)
-    {
-        BucketKey? start = after is null ? null : Name(after);
-        ImmutableArray<HandoffItem> items = [HandoffItem.Of(Name(key), SiblingSet.Empty)];
-        receiver.OnMessage(
-            new HandoffMessage.Batch(receiver.Handoff, receiver.Session, number, start, items, isLast, VersionVector.Empty),
-            _stream);
-    }
-
-    private void StoreLast(HandoffReceiver receiver)
-    {
-        var store = _stream.OfType<HandoffEffect.Store>().Last();
-        receiver.OnStored(receiver.Session, store.Number, store.Progress, _stream);
-    }
-
-    private static HandoffWorld Run(int seed)
-    {
-        var world = new HandoffWorld(seed);
-        world.Run();
-        return world;
-    }
-
     private (MoveCoordinator Director, Ring Ring) Begin()
     {
         var director = new MoveCoordinator(new MoveOptions { MaxMoving = 64 });
         var change = new RingChange.Replace(Rings.Node(1), Rings.Member(5));
         Assert.Null(RingPlanner.Plan(Rings.Of(4, 64), [change], null, out var plan));
         director.OnRing(plan!.Next, _ => true, _effects);
+        foreach (var image in _effects.OfType<MoveEffect.AskImage>().ToList())
+            director.OnImagePrepared(image.Receiver, image.Partition, image.Epoch, _ => true, _effects);
         return (director, plan.Next);
     }
 
