@@ -41,7 +41,7 @@ public sealed class GrowingRingSpec(ITestOutputHelper output)
 
     [Theory]
     [Trait("Run", "Planted")]
-    [InlineData("OnlyOldPrimariesCounted", 501)]
+    [InlineData("OnlyOldPrimariesCounted", 642)]
     [InlineData("FilledTooEarly")]
     public void A_planted_bug_in_ring_growth_is_caught(string bug, int firstSeed = 1) =>
         SimRuns.Catch(bug, Growing, output, firstSeed);

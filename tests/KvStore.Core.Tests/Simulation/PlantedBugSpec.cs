@@ -104,13 +104,13 @@ public sealed class PlantedBugSpec(ITestOutputHelper output)
 
     private static int FirstSeedOf(string bug) => bug switch
     {
-        "PhaseBeforeFence" => 3_124,
-        "OnlyOldPrimariesCounted" => 209,
+        "PhaseBeforeFence" => 3_891,
+        "OnlyOldPrimariesCounted" => 315,
         "LeaseJumpAfterLoss" => 2_126,
         "DotReused" => 671,
         "EmptyReplicaVotes" => 1_076,
-        "FillBeforeFence" => 1_221,
-        "FenceNotDrained" => 529,
+        "FillBeforeFence" => 5_107,
+        "FenceNotDrained" => 4_866,
         _ => 1,
     };
 
