@@ -1,12 +1,9 @@
 # An image with a KvStore node and kv. Build it from the repository root: docker build -f docker/Dockerfile -t kvstore .
 FROM mcr.microsoft.com/dotnet/sdk:10.0 AS build
 
-# Obsolete. Setting it only prints a notice.
-ARG ACTOR_RUNTIME=
-
 WORKDIR /source
 COPY . .
-RUN docker/publish /app ${ACTOR_RUNTIME}
+RUN docker/publish /app
 
 FROM mcr.microsoft.com/dotnet/aspnet:10.0
 

@@ -69,15 +69,12 @@ internal sealed class HostedJournal(AkkaConfigurationBuilder builder, KvStorePer
     private void AddOptions()
     {
         var earlier = Section.HasPath(Added) ? Location() : null;
-        var wasIgnored = _id == KvPersistence.JournalId && options.BucketOption.Given is null
-            && Section.GetString("bucket") != options.DefaultBucket;
         builder.AddSettings(
             _id,
             [
                 .. options.Cluster?.SettingsOver(Section) ?? [], ("bucket", options.BucketOption.Given),
                 ("slices", options.SlicesOption.Given), ("all-events", options.IndexAllEventsOption.Given),
                 ("timeout", options.TimeoutOption.Given), (Added, true),
-                (JournalStore.FormerBucketSetting, wasIgnored ? options.DefaultBucket : null),
             ]);
         if (earlier is not null && earlier != Location())
             throw new ArgumentException(

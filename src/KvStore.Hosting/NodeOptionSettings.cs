@@ -24,8 +24,6 @@ internal static class NodeOptionSettings
     {
         if (options.InitialNodesOption.Given is < 1)
             throw new ArgumentException("KvStoreOptions.InitialNodes must be at least 1.");
-        if (options.DataDirectoryOption.Given is null && !options.InMemory && Own(config, "storage.directory") is { } directory)
-            RequireNoHiddenData(directory, KvStoreOptions.DefaultDirectory);
         return
         [
             WithDefault("storage.directory", options.DataDirectoryOption.Given),
@@ -54,17 +52,6 @@ internal static class NodeOptionSettings
         // A port that only HOCON opens keeps the host of HOCON.
         (string, object?) Host(string section, int? port) =>
             ($"{section}.host", port is null ? null : options.ListenAddressOption.Given);
-    }
-
-    /// <summary>Release 0.3.0 ignored the directory in HOCON, so an upgraded node would start without its data.</summary>
-    public static void RequireNoHiddenData(string configured, string former)
-    {
-        if (HasData(former) && !HasData(configured))
-            throw new ConfigurationException(
-                $"The configured directory {configured} has no data, but {former} has, which release 0.3.0 used despite that "
-                + "setting. Nothing was changed. Set KvStoreOptions.DataDirectory to the directory that you want.");
-
-        static bool HasData(string directory) => File.Exists(Path.Combine(directory, "CURRENT"));
     }
 
     /// <summary>Returns the application's value of a setting, or null. It may have added the node's defaults itself.</summary>

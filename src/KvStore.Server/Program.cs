@@ -44,7 +44,7 @@ internal static class Program
         try
         {
             var configuration = NodeConfiguration.Load(arguments.ConfigFile, Environment(), arguments.Given);
-            foreach (var line in configuration.Remarks.Concat(RetiredSettings.GivenIn(configuration)))
+            foreach (var line in configuration.Remarks)
                 await Console.Error.WriteLineAsync($"KvStore.Server: {line}");
             using var keys = RemotingKeys.AreWanted(configuration.Settings)
                 ? new RemotingKeys(configuration.Settings, FolderOf(arguments.ConfigFile))

@@ -94,8 +94,11 @@ internal sealed class FakeCluster : IAsyncDisposable
         node_id = Ids[node],
         cluster = new string('1', 32),
         ring_epoch = "1.1",
-        level = 3,
+        level = 7,
+        ready = true,
+        quorum = new { n = 3 },
+        quorum_now = new { n = 3 },
         members = Ids.Select((id, i) =>
-            new { node_id = id, address = $"127.0.0.1:{i + 1}", http = Advertised[i], reachable = true, highest_level = 3 }),
+            new { node_id = id, address = $"127.0.0.1:{i + 1}", http = Advertised[i], reachable = true, highest_level = 7 }),
     };
 }

@@ -62,14 +62,8 @@ public sealed partial class NodeCertificateSpec : IDisposable
     }
 
     [Fact]
-    public async Task The_certificate_for_the_upgrade_on_Kubernetes_adds_the_former_names_of_the_pods()
-    {
-        var hosts = HostsInManual(command: 1);
-        await Issue(hosts);
-
-        Assert.Empty(HostsInManual(command: 0).Except(hosts));
-        Assert.All(Enumerable.Range(0, 5), pod => Assert.True(Covers($"kvstore-{pod}.kvstore")));
-    }
+    public void The_renewed_certificate_for_Kubernetes_has_the_same_names() =>
+        Assert.Equal(HostsInManual(command: 0), HostsInManual(command: 1));
 
     private async Task<(int Code, string Output, string Errors)> Issue(params string[] hosts)
     {

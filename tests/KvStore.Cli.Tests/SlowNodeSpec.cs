@@ -21,7 +21,7 @@ public sealed class SlowNodeSpec
     [Theory]
     [InlineData("""{ "node_id": "c", "slow": null, "slow_because": null }""")]
     [InlineData("""{ "node_id": "c" }""")]
-    public void A_healthy_member_or_one_reported_by_an_earlier_release_is_not_listed(string member) =>
+    public void A_member_that_is_not_reported_as_slow_is_not_listed(string member) =>
         Assert.Empty(SlowNode.In([Status("a", member)]));
 
     private static JsonElement Status(string node, string member) =>

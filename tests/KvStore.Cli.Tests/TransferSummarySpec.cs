@@ -14,14 +14,14 @@ public sealed class TransferSummarySpec
         { "received_bytes": 4096, "received_bytes_per_second": 2048, "sent_bytes": 0, "remaining_seconds": 170 }
         """;
 
-    private const string EarlierRelease = """{ "filling": [3], "sending": [{ "partition": 4, "to": "b" }] }""";
+    private const string WithoutImages = """{ "filling": [3], "sending": [{ "partition": 4, "to": "b" }] }""";
 
     [Theory]
-    [InlineData("; 4.0 KiB at 2.0 KiB/s; about 3 min left", Source, Source, Receiver, EarlierRelease)]
+    [InlineData("; 4.0 KiB at 2.0 KiB/s; about 3 min left", Source, Source, Receiver, WithoutImages)]
     [InlineData("; 2.0 KiB at 1.0 KiB/s; about 17 min left", Source)]
     [InlineData("; about 8 s left", """{ "received_bytes": 0, "sent_bytes": 0, "remaining_seconds": 8 }""")]
     [InlineData("", """{ "received_bytes": 0, "sent_bytes": 0, "remaining_seconds": null }""")]
-    [InlineData("", EarlierRelease)]
+    [InlineData("", WithoutImages)]
     public void The_summary_counts_each_byte_once_and_leaves_out_what_is_unknown(string expected, params string[] answers) =>
         Assert.Equal(expected, TransferSummary.Of(Array.ConvertAll(answers, Parse)).Suffix());
 
@@ -37,8 +37,8 @@ public sealed class TransferSummarySpec
     }
 
     [Fact]
-    public void The_transfers_of_an_earlier_release_have_no_bytes() =>
-        Assert.Equal(["a|is filled|3|a|", "a|sends|4|b|"], RowsOf(Parse(EarlierRelease)));
+    public void Transfers_without_images_have_no_bytes() =>
+        Assert.Equal(["a|is filled|3|a|", "a|sends|4|b|"], RowsOf(Parse(WithoutImages)));
 
     private static JsonElement Parse(string json) => JsonSerializer.Deserialize<JsonElement>(json);
 

@@ -82,7 +82,8 @@ public sealed class TwinDirectorySpec : IDisposable
         server.Prefixes.Add($"http://127.0.0.1:{node.HttpPort}/");
         server.Start();
         _servers.Add(server);
-        var status = new { schema = 1, node_id = node.Id, directory = Path.Combine(directory.NodeFolder(node), "data") };
+        var data = Path.Combine(directory.NodeFolder(node), "data");
+        var status = new { schema = 1, node_id = node.Id, level = 7, directory = data };
         _ = Answer(server, JsonSerializer.SerializeToUtf8Bytes(status));
     }
 

@@ -41,7 +41,7 @@ public sealed class UpgradeSurveySpec : IDisposable
     }
 
     private static string StatusOf(string node) => $$"""
-        { "node_id": "{{node}}", "level": 3, "members": [
+        { "node_id": "{{node}}", "level": 7, "members": [
           { "node_id": "n1", "address": "n1:4053", "http": "127.0.0.1:8080", "reachable": true },
           { "node_id": "n2", "address": "n2:4053", "http": "127.0.0.1:8081", "reachable": true } ] }
         """;

@@ -5,8 +5,7 @@ namespace KvStore.Cli;
 
 public sealed class UpgradeVerdictSpec
 {
-    private static readonly NodeFacts Well = new(
-        new Version(0, 10, 0), ReleaseClusterVersion: 7, "e1") { IncompletePartitions = 0 };
+    private static readonly NodeFacts Well = new(new Version(0, 10, 0), ReleaseClusterVersion: 7, "e1");
     private static readonly MemberFacts New = new("", "", "", HighestClusterVersion: 7) { Reported = Well };
     private static readonly MemberFacts Held = New with { HighestClusterVersion = 6 };
     private static readonly MemberFacts Old =
@@ -19,6 +18,7 @@ public sealed class UpgradeVerdictSpec
         [
             ("unheard", Well with { IsReady = false }), ("unreachable", Well with { Misses = ["1"] }),
             ("ring", Well with { IsRingChanging = true }), ("ring", Well with { Epoch = "e2" }),
+            ("ring", Well with { IsMigrating = true }),
             ("transfers", Well with { Transfers = 1 }), ("incomplete", Well with { IncompletePartitions = 1 }),
             ("hints", Well with { Hints = 1 }), ("disk_full", Well with { IsDiskFull = true }),
             ("damage", Well with { IsDamaged = true }),
@@ -42,7 +42,8 @@ public sealed class UpgradeVerdictSpec
         Assert.Equal("stop node 1, update it, start it, and check again.", Of(6, [Old, Old, Old]).Next);
         Assert.Equal("stop node 3, update it, start it, and check again.", Of(6, [Held, New, Old]).Next);
         Assert.EndsWith(
-            "unless you start it with kv-store.node.max-level = 6.", Of(6, [New, New, Old]).Next, StringComparison.Ordinal);
+            "unless you start it with kv-store.node.max-cluster-version = 6.", Of(6, [New, New, Old]).Next,
+            StringComparison.Ordinal);
         Assert.StartsWith("to finish, restart node 3 without", Of(6, [New, New, Held]).Next, StringComparison.Ordinal);
         Assert.StartsWith("nothing.", Of(7, [New, New, New]).Next, StringComparison.Ordinal);
     }
@@ -56,40 +57,9 @@ public sealed class UpgradeVerdictSpec
         Assert.True(Of(7, [New, New, New]) is { CanRollBack: false, IsReady: true });
     }
 
-    [Theory]
-    [InlineData(1)]
-    [InlineData(2)]
-    [InlineData(3)]
-    [InlineData(4)]
-    [InlineData(5)]
-    public void A_rolling_upgrade_starts_from_cluster_version_6(int clusterVersion)
-    {
-        var waiting = New with { Reported = Well with { IsReady = clusterVersion >= 5 } };
-        var verdict = Of(clusterVersion, [waiting, Old with { HighestClusterVersion = clusterVersion }, Old], acceptsRisk: true);
-        Assert.Contains("starts from version 6", Assert.Single(verdict.Obstacles).Message, StringComparison.Ordinal);
-        Assert.StartsWith("restart node 2 on its current release without", verdict.Next, StringComparison.Ordinal);
-        Assert.True(verdict.CanRollBack);
-    }
-
-    [Theory]
-    [InlineData(3, "0.3.0")]
-    [InlineData(4, "0.4.0")]
-    [InlineData(5, "0.5.0")]
-    public void The_oldest_node_must_first_be_upgraded_to_its_next_release(int clusterVersion, string release)
-    {
-        MemberFacts[] members = [Old, Supporting(5), Supporting(clusterVersion)];
-        var oldest = clusterVersion == 5 ? 2 : 3;
-        Assert.StartsWith(
-            $"upgrade node {oldest} to release {release}", Of(clusterVersion, members).Next, StringComparison.Ordinal);
-
-        static MemberFacts Supporting(int highest) =>
-            Old with { HighestClusterVersion = highest, Reported = Well with { ReleaseClusterVersion = highest } };
-    }
-
     [Fact]
     public void Skipped_checks_are_reported()
     {
-        Assert.Contains("release of 3 does not say", Assert.Single(Of(6, [New, New, Old]).Warnings), StringComparison.Ordinal);
         Assert.StartsWith(
             "check the other nodes", Of(7, [New, New with { Reported = null }, New with { Reported = null }]).Next,
             StringComparison.Ordinal);

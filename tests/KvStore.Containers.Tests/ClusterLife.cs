@@ -1,9 +1,7 @@
-using System.Text.RegularExpressions;
-
 namespace KvStore.Containers;
 
 /// <summary>The steps in the life of one cluster, under load. After each, it must have every acknowledged write.</summary>
-internal sealed partial class ClusterLife(Terminal terminal, Namespaces namespaces, Application application, ManualPage manual)
+internal sealed class ClusterLife(Terminal terminal, Namespaces namespaces, Application application, ManualPage manual)
 {
     /// <summary>Lets five pods fit on a machine with two cores.</summary>
     private const string SmallRequest = "resources: { requests: { cpu: 100m } }";
@@ -12,32 +10,26 @@ internal sealed partial class ClusterLife(Terminal terminal, Namespaces namespac
 
     public async Task InstallPreviousRelease()
     {
-        var show = $"git -C '{Programs.Root}' show {Images.PreviousRelease}:docs/operations";
-        var image = $"{await Images.Previous}:{Programs.Version}";
-        await terminal.Run($"{show}/kubernetes/kvstore.yaml | sed 's#image: kvstore#image: {image}#' > kvstore.yaml");
-        var commands = new ManualPage(await terminal.Run($"{show}/kubernetes.md")).Block("kv cert ca").Split('\n');
-
-        await terminal.Run(string.Join('\n', commands[..^1]));
-        await terminal.Run("kubectl wait --for=jsonpath='{.status.readyReplicas}'=3 --timeout=15m statefulset/kvstore");
-        Assert.Contains("KvStore 0.4.0", await terminal.Run("kubectl logs kvstore-0"), StringComparison.Ordinal);
-    }
-
-    public async Task UpgradeToHelm()
-    {
-        const string ids = "for pod in 0 1 2; do kubectl logs kvstore-$pod; done";
-        var before = NodeIdsIn(await terminal.Run(ids));
-        await terminal.Run(manual.Block("kubectl replace -f -"));
-        for (var pod = 0; pod < 3; pod++) await terminal.UntilPrints($"kubectl logs kvstore-{pod}", "reloaded");
-        // From another namespace, only the new certificate is valid, and only the Redis client needs no qualified pod names.
+        await terminal.Write("values.yaml", $"replicas: 3\n{SmallRequest}\n");
+        await terminal.Run($"""
+            mkdir previous
+            git -C '{Programs.Root}' archive {Images.PreviousRelease} docker/chart | tar -x -C previous
+            helm install kvstore previous/docker/chart --values values.yaml --wait --timeout 15m \
+              --set image.repository={await Images.Previous},image.tag={Programs.Version}
+            """);
         await application.Start();
-        await application.MakesProgress("redis");
-
-        await terminal.Write("values.yaml", $"{manual.Block("tls: { existingSecret: kvstore-tls }")}{SmallRequest}\n");
-        await terminal.Run(manual.Block("--take-ownership"));
 
         _members = await Settle(nodes: 3);
-        Assert.Equal(before, _members.Values.Select(member => member.Id));
-        Assert.Contains($"KvStore {Programs.Version}", await terminal.Run("kubectl logs kvstore-0"), StringComparison.Ordinal);
+        await AllPodsRun(Images.PreviousVersion);
+    }
+
+    public async Task UpgradeToThisRelease()
+    {
+        await Upgrade();
+
+        Assert.Equal(_members, await Settle(nodes: 3));
+        await AllPodsRun(Programs.Version);
+        await terminal.UntilPrints("kubectl exec kvstore-0 -- kv upgrade --check --this-node", "way back: closed");
     }
 
     public async Task StartBackup()
@@ -143,7 +135,11 @@ internal sealed partial class ClusterLife(Terminal terminal, Namespaces namespac
 
     private Task<string> Upgrade() => terminal.Run(manual.Block("helm upgrade kvstore"));
 
-    private static List<string> NodeIdsIn(string logs) => [.. NodeIdInBanner().Matches(logs).Select(id => id.Groups[1].Value)];
+    private async Task AllPodsRun(string release)
+    {
+        foreach (var pod in _members.Keys)
+            Assert.Contains($"KvStore {release}", await terminal.Run($"kubectl logs {pod}"), StringComparison.Ordinal);
+    }
 
     /// <summary>The members are read as soon as the pods are gone, when only a handover can have removed them.</summary>
     private async Task ScaleDown()
@@ -161,7 +157,4 @@ internal sealed partial class ClusterLife(Terminal terminal, Namespaces namespac
         await application.FindsAllWrites();
         return members;
     }
-
-    [GeneratedRegex("^  node +([0-9a-f]{32}), start", RegexOptions.Multiline)]
-    private static partial Regex NodeIdInBanner();
 }

@@ -3,8 +3,10 @@ namespace KvStore.Containers;
 /// <summary>The images of the tests. Each is built once, and named after its content, so no cluster has a stale copy.</summary>
 internal static class Images
 {
-    /// <summary>The commit of release 0.4.0.</summary>
-    public const string PreviousRelease = "c60381ee";
+    /// <summary>The commit of the previous release.</summary>
+    public const string PreviousRelease = "55845622";
+
+    public const string PreviousVersion = "0.5.0";
 
     private static readonly Lazy<Task<string>> CurrentImage = new(() => Publish(
         "current",

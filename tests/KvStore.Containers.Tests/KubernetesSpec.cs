@@ -80,6 +80,9 @@ public sealed class KubernetesSpec
         var log = await terminal.Run("kubectl logs kvstore-0");
         Assert.DoesNotContain("cannot read its StatefulSet", log, StringComparison.Ordinal);
 
+        await terminal.Run(Manual.Block("kubectl replace -f -"));
+        for (var pod = 0; pod < 3; pod++) await terminal.UntilPrints($"kubectl logs kvstore-{pod}", "reloaded");
+
         // Without its rights, a node cannot tell what the deletion means, and waits until it is interrupted.
         await terminal.Run("kubectl delete rolebinding kvstore && kubectl delete pod kvstore-0 --wait=false");
         await terminal.UntilPrints("kubectl logs kvstore-0", "cannot tell a restart from scaling down");
@@ -99,9 +102,9 @@ public sealed class KubernetesSpec
         var application = new Application(terminal, namespaces);
         var life = new ClusterLife(terminal, namespaces, application, Manual);
 
-        await life.InstallPreviousRelease();
-        await life.UpgradeToHelm();
         await namespaces.EnforceRestricted();
+        await life.InstallPreviousRelease();
+        await life.UpgradeToThisRelease();
         await life.StartBackup();
         await life.RestartDuringDrain();
         await life.Grow();

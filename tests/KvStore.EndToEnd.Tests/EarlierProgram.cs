@@ -2,13 +2,14 @@ using System.Text.RegularExpressions;
 
 namespace KvStore.EndToEnd;
 
-/// <summary>A program in tests/Releases, built against the current sources.</summary>
-internal sealed partial class EarlierProgram(string release, string name)
+/// <summary>A program of release 0.5.0 in tests/Releases, built against the current sources.</summary>
+internal sealed partial class EarlierProgram(string name)
 {
-    public const string First = "4116f70", Second = "534fd6f", Third = "60b50ff4", Fourth = "c60381ee", Fifth = "55845622";
+    private const string Release = "55845622";
 
-    private string Assembly => Path.Combine(
-        Programs.Root, "artifacts", "releases", release, "bin", name, Path.GetFileName(AppContext.BaseDirectory.TrimEnd('/')),
+    /// <summary>The program's executable.</summary>
+    public string Assembly { get; init; } = Path.Combine(
+        Programs.Root, "artifacts", "releases", Release, "bin", name, Path.GetFileName(AppContext.BaseDirectory.TrimEnd('/')),
         $"{name}.dll");
 
     public Task<Ended> Run(params string[] arguments) => Programs.Run("dotnet", [Assembly, .. arguments]);
@@ -20,7 +21,7 @@ internal sealed partial class EarlierProgram(string release, string name)
     {
         var ended = await Run(arguments);
         Assert.Equal((0, ""), (ended.ExitCode, ended.Errors));
-        var expected = await File.ReadAllTextAsync(Path.Combine(Programs.Root, "tests", "Releases", release, name, "output"));
+        var expected = await File.ReadAllTextAsync(Path.Combine(Programs.Root, "tests", "Releases", Release, name, "output"));
         Assert.Equal(OwnWords(expected.TrimEnd('\n')), OwnWords(ended.Output));
     }
 

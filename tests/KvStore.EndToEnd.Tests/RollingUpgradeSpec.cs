@@ -64,64 +64,16 @@ public sealed class RollingUpgradeSpec(ITestOutputHelper output) : IAsyncLifetim
         string SiteOf(int node) => $"http://127.0.0.1:{_group[node].Ports.Http}";
     }
 
-    [Theory]
-    [Trait("Run", "Long")]
-    [InlineData(ClusterVersion.First)]
-    [InlineData(ClusterVersion.Commands)]
-    [InlineData(ClusterVersion.Objects)]
-    [InlineData(ClusterVersion.V4)]
-    public async Task A_new_node_waits_and_can_be_rolled_back_while_the_cluster_is_held_below_version_5(int version)
-    {
-        var release = await (version == ClusterVersion.V4 ? NodeBuild.ThirdRelease() : NodeBuild.SecondRelease());
-        var held = release.HeldAt(version);
-        await Up(held);
-        // Only the earlier release runs so far. Its first write can time out on a busy machine, while its code is compiled.
-        await Waiting.Until(async () => await Ask(1, "SET", "k", "before") == "+OK", "the earlier release has stored a key");
-        var (exitCode, report) = await Check(through: 1, seconds: 0);
-        Assert.Equal(1, exitCode);
-        Assert.Contains("a rolling upgrade starts from version 6", $"{report}", StringComparison.Ordinal);
-
-        await Install(1, NodeBuild.Today);
-        await Waiting.Until(
-            () => Task.FromResult(_group[1].Log.Contains("bring all nodes to release 0.4.0", StringComparison.Ordinal)),
-            "the new node has logged what to do");
-        Assert.StartsWith("-TRYAGAIN The node is not ready", await Ask(1, "SET", "k", "refused"), StringComparison.Ordinal);
-
-        // The read is this process's first request, so the earlier release has to compile its code within the timeout.
-        await Install(1, held, "kv-store.timeouts.request = 50s");
-        await _group.UntilConnected();
-        Assert.Equal("$before", await Ask(1, "GET", "k"));
-
-        Assert.Equal(0, await _group[1].Stop());
-        _group[1].Build = NodeBuild.Today.HeldAt(version);
-        _group[1].Start();
-        Assert.NotEqual(0, await _group[1].Ended());
-        Assert.Contains("forbids raising it", _group[1].Log, StringComparison.Ordinal);
-        _group[1].Build = held;
-        await _group.Restart(1);
-
-        for (var node = 1; node <= 3; node++) await Install(node, NodeBuild.Today.HeldAt(ClusterVersion.Lowest));
-        foreach (var node in _group.Nodes) await node.UntilReady();
-        Assert.Equal(ClusterVersion.Lowest, await _group[1].Api.Number("status", "level"));
-        Assert.Equal("$before", await Ask(1, "GET", "k"));
-    }
-
     private async Task Up(NodeBuild build) => _group = await NodeGroup.Up(
         nodes: 3, TestPorts.OffsetOf(nameof(RollingUpgradeSpec)), "kv-store.cluster.partitions = 64", build: build);
 
     /// <summary>Restarts a node with another build, and waits only until its listeners are open.</summary>
-    private async Task Install(int node, NodeBuild build, string settings = "")
+    private async Task Install(int node, NodeBuild build)
     {
         Assert.Equal(0, await _group[node].Stop());
         _group[node].Build = build;
-        _group[node].Start(settings: settings);
+        _group[node].Start();
         await _group[node].UntilHealth("live");
-    }
-
-    private async Task<string> Ask(int node, params string[] command)
-    {
-        using var redis = await RespClient.Connect(_group[node].Ports.Resp);
-        return $"{await redis.Ask(command)}";
     }
 
     private async Task Brief()

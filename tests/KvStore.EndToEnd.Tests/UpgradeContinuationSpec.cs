@@ -56,7 +56,7 @@ public sealed class UpgradeContinuationSpec : IAsyncLifetime
         import.EnsureSuccess("kv journal import");
 
         // Its output names the events that the projection has handled: only those after the stored offset.
-        var shop = new EarlierProgram(EarlierProgram.Fourth, "Shop");
+        var shop = new EarlierProgram("Shop");
         await shop.PrintsWhatItDid(_cluster.Contact(1), "report");
         Assert.Equal(new Ended(0, "till: event 7", ""), await shop.Run(_cluster.Contact(1), "sell", "apple"));
         Assert.Equal(

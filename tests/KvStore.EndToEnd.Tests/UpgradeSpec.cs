@@ -110,7 +110,7 @@ public sealed class UpgradeSpec : IAsyncLifetime
     }
 
     private Task TypedValuesAreIntact(int through) =>
-        new EarlierProgram(EarlierProgram.Fifth, "Carts").PrintsWhatItDid(_cluster.Contact(through), "use");
+        new EarlierProgram("Carts").PrintsWhatItDid(_cluster.Contact(through), "use");
 
     private async Task AccountsAndTablesAreIntact(StoredCluster stored, int through)
     {
@@ -131,7 +131,7 @@ public sealed class UpgradeSpec : IAsyncLifetime
 
     private async Task TheJournalIsIntact(int through)
     {
-        var journal = new EarlierProgram(EarlierProgram.Third, "Journal");
+        var journal = new EarlierProgram("Journal");
         await journal.PrintsWhatItDid(_cluster.Contact(through));
         Assert.Equal(new Ended(0, "anna: event 6\nben: event 6", ""), await journal.Run(_cluster.Contact(through), "figs"));
     }

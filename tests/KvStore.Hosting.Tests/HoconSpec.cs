@@ -65,25 +65,6 @@ public sealed class HoconSpec
         Assert.Equal(("kv-data", 0), (config.GetString("storage.directory"), config.GetInt("listeners.http.port")));
     }
 
-    [Fact]
-    public async Task A_setting_that_an_earlier_release_ignored_does_not_hide_its_data()
-    {
-        await using var group = new HostGroup(1);
-        var former = new KvStorePersistenceOptions { PluginIdentifier = "former", Bucket = "journal" };
-        group.Application = (akka, _) => akka
-            .AddHocon($"{Journal}.bucket = events", HoconAddMode.Prepend)
-            .WithKvStorePersistence().WithKvStorePersistence(former);
-        await group.Start();
-        await group[0].AskDiary("stored", former);
-
-        var refusal = await Assert.ThrowsAsync<KvException>(JournalStore.Of(group[0].System, Journal).Open);
-        Assert.Contains("Set KvStorePersistenceOptions.Bucket", refusal.Message, StringComparison.Ordinal);
-        Assert.Equal(HealthStatus.Unhealthy, (await group[0].Health("kvstore-journal")).Status);
-        var data = group[0].Options!.DataDirectory;
-        Assert.Throws<ConfigurationException>(() => NodeOptionSettings.RequireNoHiddenData(group.Folder, data));
-        NodeOptionSettings.RequireNoHiddenData(data, data);
-    }
-
     [Theory]
     [InlineData(true, Journal)]
     [InlineData(false, "sql")]

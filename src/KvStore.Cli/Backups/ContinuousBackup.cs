@@ -2,7 +2,6 @@ using KvStore.Cli.Commands;
 using KvStore.Cli.Nodes;
 using KvStore.Cli.Output;
 using KvStore.Cli.Restoring;
-using KvStore.Core.Placement;
 using KvStore.Data.Archives;
 using KvStore.Data.Backups;
 
@@ -14,10 +13,6 @@ internal static class ContinuousBackup
     public static async Task<int> Follow(VerbContext context, string destination, FollowOptions options, bool asks)
     {
         using var endpoints = await MemberEndpoints.Open(context.Cluster, context.Cancelled);
-        if (endpoints.Level < ClusterVersion.V5)
-            throw new CliException(
-                ExitCode.Failed,
-                "--follow needs cluster version 5; nothing was done. Upgrade all nodes, and make single backups until then.");
         endpoints.RetriesFailedNodes = true;
         string? name = null;
         FollowedFolder? folder = null;

@@ -33,8 +33,6 @@ internal sealed class MemberEndpoints : IDisposable
 
     public ClusterId Cluster => _newest.Cluster;
 
-    public int Level => _newest.Level;
-
     /// <summary>Whether a node that has failed is tried again, at the address that it advertises then.</summary>
     public bool RetriesFailedNodes { get; set; }
 

@@ -51,7 +51,8 @@ internal sealed class BulkImport : IDisposable
     public static async Task<EmptyCopy[]> ReadCopies(BackupFolder folder, PhysicalSurvey survey, CancellationToken cancelled)
     {
         var ring = survey.Saved;
-        if (ring.Level < ClusterVersion.V6) throw EmptyCopy.Unsuitable($"its cluster version is below {ClusterVersion.V6}");
+        if (ring.Level < ClusterVersion.Lowest)
+            throw EmptyCopy.Unsuitable($"its cluster version is below {ClusterVersion.Lowest}");
 
         // A primary without the keys would count as complete, and report them as missing.
         if (survey.Copies.Count < ring.Members.Length) throw EmptyCopy.Unsuitable("it lacks the copy of a node");

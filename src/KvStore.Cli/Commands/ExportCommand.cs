@@ -102,7 +102,7 @@ internal sealed class ExportCommand
             var empty = buckets.Exists(ring.Buckets.Implicit.Contains) ? await EmptyDatabases(context) : [];
             var export = new Export(cluster, buckets, output, progress)
             {
-                PassedOver = empty, HasPages = bucket => HasPages(ring, bucket, account),
+                PassedOver = empty, HasPages = bucket => HasPages(bucket, account),
             };
             end = await export.Run(bulk.Filter, bulk.Rate, context.Cancelled);
             end = end with { Bucket = buckets.Count(bucket => !empty.Contains(bucket.Name)) };
@@ -139,9 +139,8 @@ internal sealed class ExportCommand
         return buckets.FindAll(bucket => contents.GetValueOrDefault(bucket.Name.Value)?.Keys != 0);
     }
 
-    private static bool HasPages(Ring ring, BucketDefinition bucket, OwnAccount account) =>
-        ring.Level >= ClusterVersion.V6 && !bucket.IsStrong
-        && account.Refusal(Access.ToWholeBucket(Role.Read, bucket.Name).As("GET")) is null;
+    private static bool HasPages(BucketDefinition bucket, OwnAccount account) =>
+        !bucket.IsStrong && account.Refusal(Access.ToWholeBucket(Role.Read, bucket.Name).As("GET")) is null;
 
     /// <summary>Warns of the journals that an export leaves out, and returns whether there are any.</summary>
     private static async Task<bool> WarnOfJournals(ClusterReader cluster, List<BucketDefinition> buckets)

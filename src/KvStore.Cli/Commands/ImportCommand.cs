@@ -148,7 +148,6 @@ internal sealed class ImportCommand
         try
         {
             var ring = await client.GetRingAsync();
-            RequiredVersion.Check(ring.Level);
             var account = await OwnAccount.ForData(context);
             var target = ImportTarget.Of(ring, client.MaxValueBytes) with
             {

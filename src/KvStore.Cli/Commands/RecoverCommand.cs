@@ -138,7 +138,7 @@ internal static class RecoverCommand
             """);
         foreach (var consequence in ring.Items("consequences")) Console.Error.WriteLine($"  {consequence}");
         if (ring.Is("raises_level"))
-            Console.Error.WriteLine("  The cluster version rises: all nodes must run this release, without a max-level.");
+            Console.Error.WriteLine("  The cluster version rises: all nodes must run this release, and none may be held.");
         Console.Error.WriteLine(
             "Do this on one node only, the one with the newest ring. The others learn of it. Never start the lost nodes again.");
     }

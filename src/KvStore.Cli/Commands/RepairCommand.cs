@@ -104,7 +104,6 @@ internal static class RepairCommand
 
     private static bool IsDamaged(JsonElement node) => node.Number("damaged") + node.Number("damaged_partitions") > 0;
 
-    /// <summary>A node of an earlier release only starts anti-entropy, and reports no step.</summary>
     private static bool IsRunning(JsonElement node) => node.Text("repair") is "scrubbing" or "healing" or "verifying";
 
     private static string ProgressOf(List<JsonElement> running)

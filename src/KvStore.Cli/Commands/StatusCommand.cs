@@ -128,14 +128,11 @@ internal static class StatusCommand
         let latest = reports.MinBy(one => (one.Text("restorable_through").Length == 0, one.Number("age_seconds")))
         select $"{latest.Text("summary")} {latest.Text("fix")}".TrimEnd();
 
-    /// <summary>Prints the nodes that keep the cluster version from being raised. Older nodes do not report it.</summary>
+    /// <summary>Prints the nodes that keep the cluster version from being raised.</summary>
     private static void RemarkVersion(JsonElement status)
     {
-        if (status.TryGetProperty("migrating", out var migrating) && migrating.GetBoolean())
-            HttpVerb.Remark("strong keys are being migrated to the partition logs; requests continue, and ring changes wait");
-        if (!status.TryGetProperty("level", out var inForce)) return;
         var members = status.Items("members").Select(member => (Id: member.Text("node_id"), Highest: HighestOf(member))).ToList();
-        var next = inForce.GetInt32() + 1;
+        var next = status.Number("level") + 1;
         if (members.TrueForAll(member => member.Highest < next)) return;
         var behind = members.Where(member => member.Highest < next).Select(member => member.Highest == 0
             ? $"{member.Id} (version unknown)" : $"{member.Id} (version {member.Highest})").ToList();
@@ -151,12 +148,12 @@ internal static class StatusCommand
             ? highest.GetInt32()
             : 0;
 
-    /// <summary>Prints the effective quorum if there are fewer nodes than replicas. Older nodes do not report it.</summary>
+    /// <summary>Prints the effective quorum if there are fewer nodes than replicas.</summary>
     private static void RemarkCopies(JsonElement status)
     {
-        if (!status.TryGetProperty("quorum", out var wanted) || !status.TryGetProperty("quorum_now", out var now)
-            || now.Text("n") == wanted.Text("n"))
-            return;
+        var wanted = status.GetProperty("quorum");
+        var now = status.GetProperty("quorum_now");
+        if (now.Text("n") == wanted.Text("n")) return;
         HttpVerb.Remark(
             $"copies of each key: {now.Text("n")}, not {wanted.Text("n")}, because there are no more nodes. "
             + $"A read needs {now.Text("r")} of them, a write {now.Text("w")}. Each node that joins adds one");
@@ -174,11 +171,9 @@ internal static class StatusCommand
     private static void AddDown(TextTable table, string name, string state, string id, string address) =>
         table.Add(name, state, id, address, "", "", "", "", "", "", "", "", "");
 
-    /// <summary>Returns whether the node is ready. Release 0.1.0 does not report this, and counts as ready.</summary>
-    private static bool IsReady(JsonElement status) => status.Text("ready") != "no";
+    private static bool IsReady(JsonElement status) => status.Is("ready");
 
-    private static string StateOf(JsonElement status) =>
-        IsReady(status) ? "up" : RequiredVersion.IsMissingIn(status) ? "waiting" : "unheard";
+    private static string StateOf(JsonElement status) => IsReady(status) ? "up" : "unheard";
 
     private static string StateOf(LocalNode node) => !node.IsAdmitted && NodeProcess.IsRunning(node) ? "asks to join" : "down";
 }

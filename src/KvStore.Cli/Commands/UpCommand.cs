@@ -156,7 +156,6 @@ internal static class UpCommand
     {
         var started = new List<LocalNode>();
         var areOthersRunning = missing.Count < cluster.Active.Count();
-        string? waiting = null;
         try
         {
             directory.WriteNodeFiles(cluster);
@@ -168,16 +167,7 @@ internal static class UpCommand
                 cluster = cluster.With(running);
                 directory.Save(cluster);
             }
-            try
-            {
-                cluster = await UntilReady(directory, cluster, started, cancelled);
-            }
-            catch (CliException) when (cluster.IsFounded)
-            {
-                // Nodes that wait for a lost member must keep running, so that it can be removed through them.
-                waiting = await DescribeVersionWait(directory, cluster, started, cancelled);
-                if (waiting is null) throw;
-            }
+            cluster = await UntilReady(directory, cluster, started, cancelled);
         }
         catch (CliException problem) when (areOthersRunning && cluster.IsFounded)
         {
@@ -198,23 +188,11 @@ internal static class UpCommand
             throw;
         }
 
-        if (waiting is not null) throw new CliException(ExitCode.Failed, waiting);
         var wasRestoring = cluster.IsRestoring;
         cluster = cluster with { IsFounded = true, IsRestoring = false };
         directory.Save(cluster);
         if (wasRestoring) directory.EndRestore(cluster);
         return cluster;
-    }
-
-    /// <summary>Returns the message for nodes that wait for a higher cluster version, or null if none does.</summary>
-    private static async Task<string?> DescribeVersionWait(
-        ClusterDirectory directory, ClusterLayout cluster, List<LocalNode> started, CancellationToken cancelled)
-    {
-        var reasons = await Task.WhenAll(started.Where(node => node.IsAdmitted)
-            .Select(node => NodeProcess.WhyWaitingForVersion(node, directory.KeysOf(cluster), cancelled)));
-        if (Array.Find(reasons, reason => reason is not null) is not { } why) return null;
-        return $"the cluster serves no requests yet. {why} The waiting nodes keep running; {Installation.Kv} down stops them."
-            + NodeProcess.LogsOfStopped(directory, started);
     }
 
     /// <summary>

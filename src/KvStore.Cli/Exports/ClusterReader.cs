@@ -137,11 +137,8 @@ internal sealed class ClusterReader(KvClient client, RetryPolicy retries, Cancel
                 read.Value is null && !bucket.IsStrong && (await State(bucket, key)).Status == ReadStatus.WrongType);
         }
 
-        async Task<ObjectResult<ExportPage?>> Ask() => (await client.GetRingAsync()).Level >= ClusterVersion.V4
-            ? await client.Invoke(new BucketKey(bucket.Name, key), ExportPage.Ask(key, after), ExportPage.Read, cancelled)
-            : await client.Invoke(
-                new BucketKey(bucket.Name, key), MemberPage.Ask(key, ExportPage.UsualCount, after),
-                reply => MemberPage.Read(reply) is { } page ? ExportPage.Of(page) : null, cancelled);
+        async Task<ObjectResult<ExportPage?>> Ask() =>
+            await client.Invoke(new BucketKey(bucket.Name, key), ExportPage.Ask(key, after), ExportPage.Read, cancelled);
     }
 
     /// <summary>Returns the key's string values, or null if it holds an object.</summary>

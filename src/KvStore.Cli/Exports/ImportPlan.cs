@@ -299,8 +299,6 @@ internal sealed class ImportPlan(Stream file, ImportOptions options, ImportTarge
 
     private string? RefusalOfObject(ImportEntry entry)
     {
-        if (entry.Rows[0].Type == ObjectType.Array && !target.StoresArrays)
-            return "An array needs cluster version 5. Finish the upgrade of all nodes.";
         if (entry.LargestValue is var longest && longest > target.MaxValueBytes)
             return $"A member has {longest:N0} bytes, and the cluster's limit is {target.MaxValueBytes:N0}.";
         if (entry.Rows.Sum(row => row.Bytes) + entry.Rows[0].Key.Length > BatchLimits.MaxWrittenBytes)

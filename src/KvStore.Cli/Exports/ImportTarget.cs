@@ -12,16 +12,11 @@ internal sealed record ImportTarget(Func<BucketName, BucketDefinition?> Bucket, 
     /// <summary>The cluster's <c>kv-store.limits.value-bytes</c>.</summary>
     public int WriteLimit { get; init; } = MaxValueBytes;
 
-    public bool StoresArrays { get; init; } = true;
-
     public OwnAccount Account { get; init; } = OwnAccount.Unlimited;
 
     /// <summary>The nodes' time, in Unix milliseconds. A bulk import has no running nodes, and uses this machine's.</summary>
     public Func<long> Clock { get; init; } = () => DateTimeOffset.UtcNow.ToUnixTimeMilliseconds();
 
     public static ImportTarget Of(Ring ring, int writeLimit) =>
-        new(ring.Buckets.Find, RestoreBatch.MaxValueBytes)
-        {
-            WriteLimit = writeLimit, StoresArrays = ring.Level >= ClusterVersion.V5,
-        };
+        new(ring.Buckets.Find, RestoreBatch.MaxValueBytes) { WriteLimit = writeLimit };
 }

@@ -3,7 +3,6 @@ using System.Diagnostics;
 using System.Net;
 using KvStore.Cli.Nodes;
 using KvStore.Core.Health;
-using KvStore.Core.Placement;
 using KvStore.Transport.Processes;
 
 namespace KvStore.Cli.LocalCluster;
@@ -92,24 +91,6 @@ internal static class NodeProcess
 
     public static StartWait WaitFor(ClusterDirectory directory, LocalNode node) =>
         new(LogOf(directory, node), clause => Console.Error.WriteLine($"node {node.Index} {clause}"));
-
-    /// <summary>Returns why a running node waits for a higher cluster version, or null if it does not.</summary>
-    public static async Task<string?> WhyWaitingForVersion(LocalNode node, ClientCredentials keys, CancellationToken cancelled)
-    {
-        using var http = keys.NewClient($"127.0.0.1:{node.HttpPort}", timeout: TimeSpan.FromSeconds(2));
-        var waited = Stopwatch.StartNew();
-        while (IsRunning(node) && waited.Elapsed < ReadyWithin)
-        {
-            if (await WhyNotReady(http, new Uri("/health/ready", UriKind.Relative), cancelled) is not { } reason) return null;
-            if (reason.Length > 0) return IsVersionWait(reason) ? reason : null;
-            await Task.Delay(50, cancelled);
-        }
-        return null;
-    }
-
-    /// <summary>Recognizes the reason by its text, because the status route may require a login.</summary>
-    public static bool IsVersionWait(string reason) => Enumerable.Range(0, ClusterVersion.Lowest)
-        .Any(version => reason.StartsWith(VersionGate.Requirement(version), StringComparison.Ordinal));
 
     public static void AskToStop(LocalNode node)
     {

@@ -33,7 +33,7 @@ internal sealed class StartWait(StartLog log, Action<string> report)
     {
         if (waited - _readAt >= ReadEvery) ReadLog(waited, isPortOpen: reason.Length > 0);
         var obstacle = ObstacleOf(reason);
-        // A new obstacle shows progress: a cluster of an early release must finish its ring change before it is ready.
+        // A new obstacle shows progress.
         var isNew = obstacle is not null && _obstacles.Add(obstacle);
         if (obstacle is null || isNew) _blockedSince = waited;
         var staysFull = reason.Length == 0 && _spaceWarnings > 1;

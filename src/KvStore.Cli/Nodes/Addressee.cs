@@ -7,8 +7,8 @@ using KvStore.Wire;
 namespace KvStore.Cli.Nodes;
 
 /// <summary>
-/// Whom a client means to reach. Every request names it, so that any other node refuses the request. Nodes of releases before
-/// 0.5.0 do not, and copies of a local cluster have equal ids, so the client also checks the node's status. Immutable.
+/// Whom a client means to reach. Every request names it, so that any other node refuses the request. Copies of a local cluster
+/// have equal ids, so the client also checks the node's status. Immutable.
 /// </summary>
 internal sealed record Addressee
 {

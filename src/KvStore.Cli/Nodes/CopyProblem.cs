@@ -3,7 +3,7 @@ using KvStore.Cli.Output;
 
 namespace KvStore.Cli.Nodes;
 
-/// <summary>A reason why the data is not safe, as a node's status reports it. Release 0.3.0 reports none.</summary>
+/// <summary>A reason why the data is not safe, as a node's status reports it.</summary>
 internal sealed record CopyProblem(string Kind, string Node, string What, string Fix)
 {
     /// <summary>Whether stored data is wrong or unreadable, and not merely away or behind.</summary>

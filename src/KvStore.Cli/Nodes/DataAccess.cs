@@ -92,7 +92,7 @@ internal static class DataAccess
         {
             try
             {
-                // The password may be meant only for the HTTP port, and nodes of earlier releases accept no login.
+                // The password may be meant only for the HTTP port.
                 return await KvClient.ConnectAsync(contacts, options, context.Cancelled);
             }
             catch (KvConnectException problem) when (keys.Password is not null && DenialText.IsDenial(problem.Message))

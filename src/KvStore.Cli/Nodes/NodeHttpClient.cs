@@ -77,6 +77,7 @@ internal sealed class NodeHttpClient(string place, ClientCredentials keys, bool 
             var answer = await Exchange(method, path, body, cancelled);
             if (!isStatus) return answer;
             if (!keys.Addressee.Matches(answer)) throw RefuseStranger();
+            SupportedNodes.Require(answer, place);
             _isVerified = true;
             return answer;
         }

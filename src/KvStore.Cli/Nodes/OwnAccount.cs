@@ -1,7 +1,6 @@
 using KvStore.Cli.Output;
 using KvStore.Core.Accounts;
 using KvStore.Core.Identity;
-using KvStore.Core.Placement;
 
 namespace KvStore.Cli.Nodes;
 
@@ -11,9 +10,8 @@ internal sealed record OwnAccount(string Name, Rights Rights)
     public static readonly OwnAccount Unlimited = new(Account.DefaultName, Rights.All);
 
     /// <summary>Returns the account at the HTTP port.</summary>
-    public static async Task<OwnAccount> At(NodeHttpClient node, int clusterVersion, CancellationToken cancelled)
+    public static async Task<OwnAccount> At(NodeHttpClient node, CancellationToken cancelled)
     {
-        if (clusterVersion < ClusterVersion.V4) return Unlimited;
         var reply = await node.Get("/v1/whoami", cancelled);
         var role = RoleNames.Parse(reply.Text("role")) ?? Role.Admin;
         var plain = new Rights(role, Patterns("buckets"), Patterns("keys"), Patterns("channels"));
@@ -29,7 +27,8 @@ internal sealed record OwnAccount(string Name, Rights Rights)
         var (node, status) = await context.Cluster.AnyNode(context.Cancelled);
         using (node)
         {
-            var (account, keys) = (await At(node, status.Number("level"), context.Cancelled), context.Cluster.Keys);
+            var account = await At(node, context.Cancelled);
+            var keys = context.Cluster.Keys;
             // Without a user, the remoting port prefers a node certificate, and without TLS it sees no certificate at all.
             var isSame = keys.User is not null
                 || (DataAccess.UsesTls(status) ? keys.Bundle is null : account.Name == Account.DefaultName);

@@ -10,7 +10,7 @@ namespace KvStore.Cli.Nodes;
 /// <param name="SeenBy">The ids of the nodes that report it.</param>
 internal sealed record SlowNode(string Id, string Reason, string Because, IReadOnlyList<string> SeenBy)
 {
-    /// <summary>Collects the slow nodes from responses to /v1/status. Older nodes report none.</summary>
+    /// <summary>Collects the slow nodes from responses to /v1/status.</summary>
     public static List<SlowNode> In(IEnumerable<JsonElement> statuses) =>
     [
         .. from status in statuses

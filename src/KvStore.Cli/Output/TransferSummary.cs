@@ -11,7 +11,7 @@ internal readonly record struct TransferSummary(long Bytes, long Rate, long? Rem
 {
     private const int Minute = 60, Hour = 60 * Minute;
 
-    /// <param name="answers">Answers to <c>/v1/ring/transfers</c>. Those of earlier releases have no figures.</param>
+    /// <param name="answers">Answers to <c>/v1/ring/transfers</c>.</param>
     public static TransferSummary Of(IReadOnlyList<JsonElement> answers)
     {
         // Both ends count each byte, but only some of the nodes may have been asked.

@@ -41,14 +41,8 @@ internal sealed class TargetCluster : IDisposable
     /// <summary>Whether a table can stay in the status CREATING until it has all its items.</summary>
     public bool HidesUnfinishedTables => _nodes.Status.Number("level") >= ClusterVersion.V7;
 
-    public static async Task<TargetCluster> Open(ClusterAccess cluster, CancellationToken cancelled)
-    {
-        var nodes = await FailoverClient.Open(cluster, Timeout, cancelled);
-        if (!RequiredVersion.IsMissingIn(nodes.Status)) return new TargetCluster(nodes);
-        var refusal = RequiredVersion.Refusal(nodes.Status.Number("level"));
-        nodes.Dispose();
-        throw refusal;
-    }
+    public static async Task<TargetCluster> Open(ClusterAccess cluster, CancellationToken cancelled) =>
+        new(await FailoverClient.Open(cluster, Timeout, cancelled));
 
     /// <param name="whole">Whether to also look for existing keys and a restore marker.</param>
     /// <param name="cancelled">Cancels the request.</param>

@@ -43,8 +43,6 @@ internal sealed class ConsoleLink : IDisposable
             link.Welcome = await link.Receive(limit.Token) switch
             {
                 ConsoleMessage.Welcome welcome => welcome,
-                ConsoleMessage.Refused { IsUnknownFrame: true } when user.Length > 0 => throw new CliException(
-                    ExitCode.Failed, $"the node at {place} runs a release without accounts; nothing was done. Unset KV_USER."),
                 ConsoleMessage.Refused refused => throw link.FailureOf(refused),
                 _ => throw new ConsoleProtocolException("no welcome"),
             };
@@ -61,8 +59,8 @@ internal sealed class ConsoleLink : IDisposable
                     + "that was built with the packages of Petabridge.Cmd needs pbm."),
                 AuthenticationException => new CliException(
                     ExitCode.NothingThere,
-                    $"no TLS connection to {place} ({problem.Message}); nothing was done. Check that the node has TLS and "
-                    + "release 0.5.0 or later, that KV_CA is its ca.pem, and that its certificate names this host."),
+                    $"no TLS connection to {place} ({problem.Message}); nothing was done. Check that the node has TLS, "
+                    + "that KV_CA is its ca.pem, and that its certificate names this host."),
                 SocketException socket => new CliException(
                     ExitCode.NothingThere,
                     $"no console answers at {place} ({socket.SocketErrorCode}); nothing was done. "

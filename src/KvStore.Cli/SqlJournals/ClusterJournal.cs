@@ -36,11 +36,9 @@ internal sealed class ClusterJournal(KvClient client, BucketName bucket, TimeSpa
         new("Another import has changed this journal. Run only one at a time.");
 
     /// <summary>Reads the marker. Returns null if the bucket has no journal.</summary>
-    public async Task<JournalLayout?> Open(bool forImport)
+    public async Task<JournalLayout?> Open()
     {
         _ring = await client.RequireRing(isFresh: true, cancelled);
-        if (forImport && _ring.Level < ClusterVersion.V5)
-            throw new TransferAbortedException($"It needs cluster version {ClusterVersion.V5}. Finish the upgrade of all nodes.");
         if (_ring.Buckets.Find(bucket) is not { IsStrong: true }) return null;
         var marker = await _retries.Until(() => client.Strong(bucket).GetAsync(JournalLayout.MarkerKey, cancelled), ProblemOf);
         MarkerVersion = marker.Version;
@@ -54,7 +52,7 @@ internal sealed class ClusterJournal(KvClient client, BucketName bucket, TimeSpa
     public async Task CreateBucket()
     {
         await client.EnsureBucketAsync(bucket.Value, BucketPolicy.Strong, cancelled);
-        if (await Open(forImport: true) is not null)
+        if (await Open() is not null)
             throw new TransferAbortedException($"Another program has just created a journal in bucket '{bucket}'.");
     }
 

@@ -21,7 +21,7 @@ internal sealed class JournalExport(ClusterJournal journal, ISqlTarget target, s
 
     public async Task<ExportReport> Run(IReadOnlyList<ProjectionOffset> offsets)
     {
-        if (await journal.Open(forImport: false) is not { Importing: null })
+        if (await journal.Open() is not { Importing: null })
             throw new TransferAbortedException($"Bucket '{journal.Bucket}' has no journal, or its import is not finished.");
         var hasSnapshots = await journal.Rows(JournalKeys.SnapshotArea).AnyAsync();
         if (!hasSnapshots && !await journal.Rows(JournalKeys.HeadArea).AnyAsync())

@@ -55,7 +55,7 @@ internal sealed class JournalImport(ISqlSource source, ClusterJournal journal, A
         return new ImportReport(plan.Ids, stored, plan.Snapshots, plan.LastOrdering, stored - kept, before - kept, snapshots);
     }
 
-    private async Task<JournalLayout?> Open() => await journal.Open(forImport: true) switch
+    private async Task<JournalLayout?> Open() => await journal.Open() switch
     {
         { ImportedTo: > 0 } layout => throw new TransferAbortedException(
             $"The import into bucket '{journal.Bucket}' was finished at ordering {layout.ImportedTo}, and the journal may be in "

@@ -23,7 +23,6 @@ internal sealed class TableClient(FailoverClient nodes, CancellationToken cancel
     public async Task<List<string>> List()
     {
         var (names, after) = (new List<string>(), "");
-        if (nodes.Status.Number("level") < Core.Placement.ClusterVersion.V4) return names;
         do
         {
             var page = await Send(HttpMethod.Get, $"?after={after}");

@@ -44,10 +44,12 @@ internal sealed record NodeFacts(Version Release, int ReleaseClusterVersion, str
 
     public bool IsRingChanging { get; init; }
 
+    /// <summary>Whether a node of the previous release is still converting strong keys of an older one.</summary>
+    public bool IsMigrating { get; init; }
+
     public int Transfers { get; init; }
 
-    /// <summary>The number of incomplete partitions, or null if the node's release does not report it.</summary>
-    public int? IncompletePartitions { get; init; }
+    public int IncompletePartitions { get; init; }
 
     public int Hints { get; init; }
 

@@ -1,5 +1,3 @@
-using KvStore.Core.Placement;
-
 namespace KvStore.Cli.Upgrades;
 
 /// <summary>A reason not to stop a node now.</summary>
@@ -11,7 +9,7 @@ internal sealed record UpgradeBlocker(string Kind, string Message)
     public bool IsRisk { get; init; }
 
     public static IEnumerable<UpgradeBlocker> AllOf(ClusterFacts cluster) =>
-        cluster.Members.SelectMany(member => OfMember(member, cluster))
+        cluster.Members.SelectMany(OfMember)
             .Concat(OfVerdicts(cluster)).Concat(OfRing(cluster)).Concat(OfBuckets(cluster));
 
     /// <summary>
@@ -32,12 +30,12 @@ internal sealed record UpgradeBlocker(string Kind, string Message)
         }
     }
 
-    private static IEnumerable<UpgradeBlocker> OfMember(MemberFacts member, ClusterFacts cluster)
+    private static IEnumerable<UpgradeBlocker> OfMember(MemberFacts member)
     {
         var (node, kv) = ($"node {member.Name}", Installation.Kv);
         if (member.Silence is { } silence) yield return new("down", $"{node} {silence}");
         if (member.Reported is not { } reported) yield break;
-        if (!reported.IsReady && cluster.Level >= ClusterVersion.Lowest)
+        if (!reported.IsReady)
             yield return new("unheard", $"{node} cannot send messages to the other nodes. Wait, or read its log.");
         if (reported.Misses.Count > 0)
             yield return new(
@@ -72,6 +70,9 @@ internal sealed record UpgradeBlocker(string Kind, string Message)
             yield return new("ring", $"the ring is changing. Wait: {Installation.Kv} transfers --watch.");
         else if (nodes.DistinctBy(node => node.Epoch).Count() > 1)
             yield return new("ring", "not all nodes have the newest ring. Wait.");
+        // The next release does not start on data that is half converted.
+        if (nodes.Exists(node => node.IsMigrating))
+            yield return new("ring", "strong keys are being migrated to the partition logs. Wait.");
         if (cluster.Sites == 2)
             yield return new(
                 "sites",
@@ -82,11 +83,6 @@ internal sealed record UpgradeBlocker(string Kind, string Message)
             };
         if (cluster.IsRising)
             yield return new("level", "all nodes support a higher cluster version, and it is about to be raised. Wait.");
-        else if (cluster.Level < ClusterVersion.Previous)
-            yield return new(
-                "level",
-                $"the cluster version is {cluster.Level}, and a rolling upgrade starts from version {ClusterVersion.Previous}. "
-                + "First bring all nodes to release 0.5.0, one release at a time, without kv-store.node.max-level.");
     }
 
     private static IEnumerable<UpgradeBlocker> OfBuckets(ClusterFacts cluster) =>

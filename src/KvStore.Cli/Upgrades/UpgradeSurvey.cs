@@ -17,12 +17,11 @@ internal sealed class UpgradeSurvey(ClusterAccess cluster, bool asksOthers)
         var (endpoint, status) = await cluster.AnyNode(cancelled);
         using (endpoint)
         {
-            if (!HasClusterVersions(status))
+            if (!IsNodeStatus(status))
                 throw new CliException(
                     ExitCode.Failed,
-                    $"the server at {endpoint.Place} is not a node of release 0.2.0 or later; nothing was changed. To upgrade "
-                    + $"from release 0.1.0, stop all nodes "
-                    + "first: see docs/operations/upgrade.md.");
+                    $"the server at {endpoint.Place} is not a node of KvStore; nothing was changed. "
+                    + "Check that this is a node's HTTP port.");
             var buckets = await endpoint.Get("/v1/buckets?counts=false", cancelled);
             var nodes = (await cluster.Members.AllIn(status, endpoint.Place, cancelled)).ToDictionary(node => node.Id!);
             var members = await Task.WhenAll(status.Items("members").Select(member =>
@@ -33,7 +32,7 @@ internal sealed class UpgradeSurvey(ClusterAccess cluster, bool asksOthers)
                 status.Number("level"), [.. members.OrderBy(member => member.Address, StringComparer.Ordinal)],
                 [.. buckets.Items("buckets").Select(BucketOf)])
             {
-                HidesBuckets = !(await OwnAccount.At(endpoint, status.Number("level"), cancelled)).Rights.Buckets.IsAll,
+                HidesBuckets = !(await OwnAccount.At(endpoint, cancelled)).Rights.Buckets.IsAll,
                 Sites = status.Items("sites").Count(site => site.Number("members") > 0),
             };
         }
@@ -47,13 +46,13 @@ internal sealed class UpgradeSurvey(ClusterAccess cluster, bool asksOthers)
         try
         {
             var status = await endpoint.Get("/v1/status", cancelled);
-            if (!HasClusterVersions(status)) return Silent($"a different server responds at {node.Place}.");
+            if (!IsNodeStatus(status)) return Silent($"a different server responds at {node.Place}.");
             var highest = status.Items("members").Where(own => own.Text("node_id") == heard.Id)
                 .Max(own => Optional(own, "highest_level"));
             return heard with
             {
                 HighestClusterVersion = highest,
-                Reported = await Facts(endpoint, status, highest ?? status.Number("level"), cancelled),
+                Reported = await Facts(endpoint, status, cancelled),
             };
         }
         catch (CliException problem)
@@ -70,7 +69,7 @@ internal sealed class UpgradeSurvey(ClusterAccess cluster, bool asksOthers)
         };
     }
 
-    private async Task<NodeFacts> Facts(NodeHttpClient endpoint, JsonElement status, int highest, CancellationToken cancelled)
+    private async Task<NodeFacts> Facts(NodeHttpClient endpoint, JsonElement status, CancellationToken cancelled)
     {
         var ring = await endpoint.Get("/v1/ring", cancelled);
         var transfers = await endpoint.Get("/v1/ring/transfers", cancelled);
@@ -79,13 +78,14 @@ internal sealed class UpgradeSurvey(ClusterAccess cluster, bool asksOthers)
         var missed = status.Items("members").Where(other => !other.Is("reachable") || Optional(other, "highest_level") is null);
         var release = Version.TryParse(status.Text("version"), out var version) ? version : new Version();
         var problems = CopyProblem.In(status).ToLookup(problem => problem.Node == status.Text("node_id"));
-        return new NodeFacts(release, Optional(status, "can_do") ?? highest, status.Text("ring_epoch"))
+        return new NodeFacts(release, status.Number("can_do"), status.Text("ring_epoch"))
         {
             IsReady = status.Is("ready"),
             Misses = [.. missed.Select(other => cluster.NameOf(other.Text("node_id")))],
             IsRingChanging = ring.Is("changing") || ring.Is("proposing"),
+            IsMigrating = status.Is("migrating"),
             Transfers = transfers.Items("filling").Count() + transfers.Items("sending").Count(),
-            IncompletePartitions = Optional(status, "incomplete"),
+            IncompletePartitions = status.Number("incomplete"),
             Hints = hints.Number("hints"),
             IsDiskFull = stats.Is("disk_full"),
             IsDamaged = stats.Number("damage") > 0,
@@ -99,8 +99,8 @@ internal sealed class UpgradeSurvey(ClusterAccess cluster, bool asksOthers)
             cluster.NameOf(member.Text("node_id")), member.Text("node_id"), member.Text("address"),
             Optional(member, "highest_level"));
 
-    private static bool HasClusterVersions(JsonElement status) =>
-        status.ValueKind == JsonValueKind.Object && Optional(status, "level") is not null && status.Items("members").Any();
+    private static bool IsNodeStatus(JsonElement status) =>
+        status.ValueKind == JsonValueKind.Object && status.Items("members").Any();
 
     private static BucketFacts BucketOf(JsonElement bucket) => new(
         bucket.Text("name"), bucket.Text("policy") == "strong",

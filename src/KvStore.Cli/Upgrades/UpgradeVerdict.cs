@@ -1,11 +1,9 @@
-using KvStore.Core.Placement;
-
 namespace KvStore.Cli.Upgrades;
 
 /// <summary>Decides whether a node can be stopped, how far an upgrade has progressed, and what the next step is. Pure.</summary>
 internal sealed class UpgradeVerdict
 {
-    private const string Hold = "kv-store.node.max-level";
+    private const string Hold = "kv-store.node.max-cluster-version";
 
     private readonly (Version Release, int Level) _newest;
 
@@ -42,10 +40,6 @@ internal sealed class UpgradeVerdict
     {
         get
         {
-            if (Obstacles is [{ Kind: "level" }] && LowestMemberBelowStart() is { } low)
-                return low.IsHeld
-                    ? $"restart node {low.Name} on its current release without {Hold}, and check again."
-                    : $"upgrade node {low.Name} to release {ReleaseAfter(low)}, with the kv of that release, and check again.";
             if (!IsReady)
                 return "stop no node. Check again when this is "
                     + $"fixed{(Obstacles.All(obstacle => obstacle.IsRisk) ? ", or add --accept-risk" : "")}.";
@@ -68,27 +62,9 @@ internal sealed class UpgradeVerdict
     public bool IsBehind(MemberFacts member) =>
         member.Reported is { } reported && (reported.Release, reported.ReleaseClusterVersion).CompareTo(_newest) < 0;
 
-    /// <summary>Each release can be rolled out only on the one before it.</summary>
-    private static string ReleaseAfter(MemberFacts member) => member.HighestClusterVersion switch
-    {
-        < ClusterVersion.V4 => "0.3.0",
-        ClusterVersion.V4 => "0.4.0",
-        _ => "0.5.0",
-    };
-
-    /// <summary>Returns the member that is furthest below the version from which a rolling upgrade starts, or null.</summary>
-    private MemberFacts? LowestMemberBelowStart() => Cluster.Members
-        .Where(member => member.HighestClusterVersion < ClusterVersion.Previous)
-        .MinBy(member => member.HighestClusterVersion);
-
     private IEnumerable<string> Unchecked()
     {
         if (Cluster.HidesBuckets)
             yield return "only the quorums of this account's buckets were checked. Use an account that may read all buckets.";
-        var mute = Cluster.Members.Where(member => member.Reported is { IncompletePartitions: null })
-            .Select(member => member.Name).ToList();
-        if (mute.Count > 0)
-            yield return $"the release of {string.Join(", ", mute)} does not say whether partitions lack keys. "
-                + $"After a loss of data, run {Installation.Kv} repair first.";
     }
 }

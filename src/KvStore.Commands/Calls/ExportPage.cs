@@ -4,8 +4,8 @@ using KvStore.Core.Objects;
 namespace KvStore.Commands.Calls;
 
 /// <summary>
-/// The reply of <c>KV.EXPORT</c>, which requires cluster version 4. Unlike a <see cref="MemberPage"/>, it has a string's value,
-/// the expiries of fields, and all cells of a stream.
+/// The reply of <c>KV.EXPORT</c>. Unlike a <see cref="MemberPage"/>, it has a string's value, the expiries of fields, and
+/// all cells of a stream.
 /// </summary>
 /// <param name="Type">The key's type.</param>
 /// <param name="ExpiresAt">The key's expiry in Unix milliseconds, or 0 for none.</param>
@@ -22,9 +22,6 @@ internal sealed record ExportPage(
 
     public static Invocation Ask(Key key, ReadOnlyMemory<byte>? after) =>
         new(Command, MemberPage.Ask(key, UsualCount, after).Arguments);
-
-    /// <summary>Converts a page of a cluster below version 4. For a string it has no value.</summary>
-    public static ExportPage Of(MemberPage page) => new(page.Type, page.ExpiresAt, default, page.Members, page.Next);
 
     /// <summary>Parses the reply. Returns null if the key does not exist.</summary>
     public static ExportPage? Read(Reply reply) =>

@@ -25,11 +25,6 @@ internal static class ConsoleCodec
 
     private const int LengthSize = 4;
 
-    /// <summary>Released hosts report an unknown frame only by these words, so they are part of the format.</summary>
-    private const string UnknownFrameMark = "frame of kind";
-
-    public static bool ReportsUnknownFrame(string refusal) => refusal.Contains(UnknownFrameMark, StringComparison.Ordinal);
-
     public static byte[] Write(ConsoleMessage message)
     {
         var body = new FrameWriter();
@@ -94,7 +89,7 @@ internal static class ConsoleCodec
         FrameKind.End => new ConsoleMessage.End(body.Flag(), body.Text()),
         FrameKind.Cancel => new ConsoleMessage.Cancel(),
         FrameKind.HelloWithUser => new ConsoleMessage.Hello(body.Byte(), body.Text()) { User = body.Text() },
-        var kind => throw new ConsoleProtocolException($"a {UnknownFrameMark} {(byte)kind}, which is unknown"),
+        var kind => throw new ConsoleProtocolException($"a frame of kind {(byte)kind}, which is unknown"),
     };
 
     private static void WritePalette(FrameWriter body, PaletteInfo palette) =>

@@ -22,8 +22,6 @@ internal abstract record ConsoleMessage
     /// <summary>The reason why the host refuses or ends the session. The host then closes the connection.</summary>
     public sealed record Refused(string Why) : ConsoleMessage
     {
-        /// <summary>Whether the host does not know the kind of a frame that it has received.</summary>
-        public bool IsUnknownFrame => ConsoleCodec.ReportsUnknownFrame(Why);
     }
 
     /// <summary>A command line as typed. The client may send the next one after this one has ended.</summary>

@@ -41,8 +41,7 @@ internal sealed record BackupCall(NodeId Node, BackupCall.Kind What)
 
     public ulong After { get; init; }
 
-    /// <summary>Null in a call of release 0.4.0, which cannot copy images.</summary>
-    public long? ImageOffset { get; init; }
+    public long ImageOffset { get; init; }
 
     public ulong Through { get; init; }
 

@@ -32,12 +32,7 @@ internal static class SlowLogView
     private static async Task<object> Read(KvNode node, NodeId member, int count)
     {
         var reported = await ReplyOf(node, member, new AskReport(node.Settings.Id) { SlowCommands = count });
-        var state = reported switch
-        {
-            { SlowLog: not null } => "read",
-            { Report: not null } => "earlier release",
-            _ => "no answer",
-        };
+        var state = reported?.SlowLog is null ? "no answer" : "read";
         return new { id = member, state, reported?.SlowLog?.SlowerThan, commands = reported?.SlowLog?.Commands ?? [] };
     }
 

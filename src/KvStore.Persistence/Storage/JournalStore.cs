@@ -19,9 +19,6 @@ namespace KvStore.Persistence.Storage;
 /// </summary>
 internal sealed class JournalStore
 {
-    /// <summary>The bucket that Hosting 0.3.0 used in place of the configured one. It is not a setting for users.</summary>
-    public const string FormerBucketSetting = "former-bucket";
-
     private const string Closed = "The journal is closed, because StoreOnly is set. Nothing was done. Restart without it.";
 
     public static readonly TimeSpan RetryAfter = TimeSpan.FromMilliseconds(100);
@@ -29,7 +26,6 @@ internal sealed class JournalStore
     private static readonly UTF8Encoding StrictUtf8 = new(encoderShouldEmitUTF8Identifier: false, throwOnInvalidBytes: true);
 
     private readonly WantedLayout _wanted;
-    private readonly BucketName? _formerBucket;
     private readonly Lock _gate = new();
     private Task<OpenJournal>? _opening;
 
@@ -46,7 +42,6 @@ internal sealed class JournalStore
         Bucket = BucketName.TryCreate(config.GetString("bucket"), out var bucket, out var problem)
             ? bucket
             : throw new ConfigurationException($"{pluginId}.bucket: {problem}");
-        if (config.GetString(FormerBucketSetting) is { } former) _formerBucket = BucketName.Create(former);
         Client = SharedClients.Of(system).For(config);
         Serializer = new PayloadSerializer(system, config.GetString("serializer") is { Length: > 0 } name ? name : null);
         IsClosed = system.Settings.Setup.Get<StoreOnlySetup>().HasValue;
@@ -103,8 +98,7 @@ internal sealed class JournalStore
         if (IsClosed) return Closed;
         try
         {
-            if (_opening is not { IsCompletedSuccessfully: true } && !await ExistsIn(Bucket, cancelled))
-                return await FindHiddenJournal(cancelled);
+            if (_opening is not { IsCompletedSuccessfully: true } && !await ExistsIn(Bucket, cancelled)) return null;
             var journal = await Open().WaitAsync(Client.Options.RequestTimeout, Client.Timers, cancelled);
             var reads = Enumerable.Range(0, journal.Layout.Slices)
                 .Select(slice => Client.Send(new GetRows(journal.Slice(slice), []), cancelled));
@@ -132,13 +126,6 @@ internal sealed class JournalStore
         await Client.FindBucket(bucket, cancelled) is { IsStrong: true }
         && (await Client.Strong(bucket).GetAsync(JournalLayout.MarkerKey, cancelled)).EnsureDone().Data is not null;
 
-    /// <summary>Returns why creating the journal could hide the application's events, or null.</summary>
-    private async Task<string?> FindHiddenJournal(CancellationToken cancelled) =>
-        _formerBucket is { } former && await ExistsIn(former, cancelled) && !await ExistsIn(Bucket, cancelled)
-            ? $"The configured bucket '{Bucket}' has no journal, but '{former}' has one, which release 0.3.0 used despite that "
-                + "setting. Nothing was done. Set KvStorePersistenceOptions.Bucket to the bucket that you want."
-            : null;
-
     private async Task<OpenJournal> Repeat(Func<Task<OpenJournal>> attempt)
     {
         for (var deadline = Client.Now + Timeout; ; await Client.Pause(RetryAfter, CancellationToken.None))
@@ -158,11 +145,6 @@ internal sealed class JournalStore
     private async Task<OpenJournal> TryOpen()
     {
         var ring = await Client.RequireRing(isFresh: true, CancellationToken.None);
-        if (ring.Level < ClusterVersion.V4)
-            throw new KvException(
-                $"The journal needs cluster version {ClusterVersion.V4}. Nothing was done. Finish the upgrade of all nodes.");
-        if (await FindHiddenJournal(CancellationToken.None) is { } hidden)
-            throw ResultExtensions.Failure(WriteStatus.WrongType, hidden);
         await Client.EnsureBucketAsync(Bucket.Value, BucketPolicy.Strong);
         var definition = await Client.FindBucket(Bucket, CancellationToken.None);
         var keys = Client.Strong(Bucket);

@@ -43,17 +43,6 @@ public sealed class RepeatedRestoreSpec
     }
 
     [Fact]
-    public async Task A_cluster_at_version_5_says_that_it_has_no_order_of_eviction()
-    {
-        await using var source = await CommandNode.Start();
-        await using var target = await CommandNode.StartWith("kv-store.node.max-level=5");
-        await source.Kv("bucket create pages --max-bytes 1MiB --when-full evict --evict-by lfu");
-        await source.Kv($"backup {source.PathOf("backups")}");
-
-        await target.Says($"restore {source.PathOf("backups")}", "bucket 'pages' loses its order of eviction");
-    }
-
-    [Fact]
     public async Task Flushed_functions_return_with_consent()
     {
         await using var node = await CommandNode.Start();

@@ -31,7 +31,7 @@ public sealed class DiskDemandSpec
         Assert.True(DiskDemand.Of(Status(Mebibyte), [Load(isRandom: true)], _ => Mebibyte)!.Fits);
 
     [Fact]
-    public void Nodes_of_an_earlier_release_are_not_judged() =>
+    public void Nodes_that_report_no_free_space_are_not_judged() =>
         Assert.Null(DiskDemand.Of(Status(null, null), [Load(isRandom: true)], AllOf));
 
     private static long AllOf(BucketLoad load) => load.Volume.Bytes;

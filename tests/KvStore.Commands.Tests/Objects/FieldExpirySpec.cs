@@ -83,7 +83,7 @@ public sealed class FieldExpirySpec
         }
         while (cursor != "0");
         Assert.Equal(living, scanned);
-        Assert.Equal(living, Paged(after => ExportPage.Of(MemberPage.Read(Run(MemberPage.Ask(Key.Of("h"), 70, after)))!)));
+        Assert.Equal(living, Paged(MembersAfter));
         Assert.Equal(living, Paged(after => ExportPage.Read(Run(ExportPage.Ask(Key.Of("h"), after)))!));
         Assert.Equal(living, Texts("HRANDFIELD", "h", "9999").Order());
         Assert.All([1, 10, -10, -300], count =>
@@ -106,6 +106,12 @@ public sealed class FieldExpirySpec
         {
             foreach (var member in page.Members) yield return Text(member.Name);
         }
+    }
+
+    private ExportPage MembersAfter(ReadOnlyMemory<byte>? after)
+    {
+        var page = MemberPage.Read(Run(MemberPage.Ask(Key.Of("h"), 70, after)))!;
+        return new ExportPage(page.Type, page.ExpiresAt, Value: default, page.Members, page.Next);
     }
 
     private static string Text(ReadOnlyMemory<byte> bytes) => System.Text.Encoding.Latin1.GetString(bytes.Span);

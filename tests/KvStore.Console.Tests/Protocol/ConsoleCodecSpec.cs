@@ -6,12 +6,6 @@ namespace Petabridge.Cmd.Tests.Protocol;
 public sealed class ConsoleCodecSpec
 {
     [Theory]
-    [InlineData("This is not the console protocol: a frame of kind 8, which is unknown. Nothing was done.", true)]
-    [InlineData("This is not the console protocol: a frame of 0 bytes, where 1 to 16400 are possible. Nothing was done.", false)]
-    public void The_refusal_of_an_unknown_frame_is_recognized(string why, bool isUnknownFrame) =>
-        Assert.Equal(isUnknownFrame, new ConsoleMessage.Refused(why).IsUnknownFrame);
-
-    [Theory]
     [InlineData("00000008" + "01" + "01" + "00000002" + "7077", "hello pw")]
     [InlineData("0000000d" + "08" + "01" + "00000002" + "7077" + "00000001" + "75", "hello pw as u")]
     [InlineData("00000007" + "03" + "00000002" + "6e6f", "refused no")]

@@ -6,6 +6,8 @@ namespace KvStore.TestSupport.Processes;
 /// <param name="Cli">The kv command of the same build, which has the .NET client beside it.</param>
 internal sealed record NodeBuild(string Name, string Server, string Cli)
 {
+    private const string LastCommit = "55845622";
+
     public static readonly NodeBuild Today = new("today's", Programs.Server, Programs.Cli);
 
     private static readonly SemaphoreSlim OneBuildAtATime = new(1);
@@ -13,58 +15,53 @@ internal sealed record NodeBuild(string Name, string Server, string Cli)
     /// <summary>The cluster version to which a setting limits the node; null if there is no limit.</summary>
     public int? MaxLevel { get; private init; }
 
-    public string Settings => MaxLevel is { } clusterVersion ? $"kv-store.node.max-level = {clusterVersion}" : "";
+    public string Settings =>
+        MaxLevel is { } clusterVersion ? $"kv-store.node.max-cluster-version = {clusterVersion}" : "";
 
-    /// <summary>Release 0.5.0, whose highest cluster version is 6. Only long tests may build any other commit.</summary>
-    public static Task<NodeBuild> LastRelease() => Of("55845622");
+    /// <summary>Release 0.5.0, whose highest cluster version is 6.</summary>
+    public static async Task<NodeBuild> LastRelease() =>
+        new(LastCommit, await Build("src", "KvStore.Server"), await Build("src", "KvStore.Cli"));
 
-    /// <summary>Release 0.3.0, the last that serves requests below cluster version 4.</summary>
-    public static Task<NodeBuild> ThirdRelease() => Of("60b50ff4");
-
-    /// <summary>Release 0.2.0, the last that can be held below cluster version 3.</summary>
-    public static Task<NodeBuild> SecondRelease() => Of("534fd6f");
-
-    /// <summary>A build whose client does not support hashes, lists or sets.</summary>
-    public static Task<NodeBuild> BeforeObjects() => Of("3482e5a");
+    /// <summary>Returns the executable of an example of release 0.5.0, with the libraries of that release.</summary>
+    public static Task<string> ExampleOfLastRelease(string name) => Build("examples", name);
 
     public NodeBuild HeldAt(int clusterVersion) =>
         this with { Name = $"{Name}, held at {clusterVersion}", MaxLevel = clusterVersion };
 
-    /// <summary>Builds a commit of the repository's history once, and keeps it under artifacts.</summary>
-    private static async Task<NodeBuild> Of(string commit)
+    /// <summary>Builds a project of the last release once, keeps it under artifacts, and returns its executable.</summary>
+    private static async Task<string> Build(string parent, string project)
     {
-        var folder = Path.Combine(Programs.Root, "artifacts", "earlier", commit);
+        var folder = Path.Combine(Programs.Root, "artifacts", "earlier", LastCommit);
+        var stamp = Path.Combine(folder, $"built-{project}");
         await OneBuildAtATime.WaitAsync();
         try
         {
-            await Build(commit, folder);
+            if (!File.Exists(stamp))
+            {
+                await CheckOut(folder);
+                // A release treats warnings as errors, so an advisory that was published after it would fail its restore.
+                await Run(
+                    "dotnet", "build", Path.Combine(folder, parent, project), "-c", "Release", "-v", "quiet", "-nodeReuse:false",
+                    "-p:NuGetAudit=false", "-p:RunAnalyzers=false", "-p:EnforceCodeStyleInBuild=false",
+                    $"-p:SourceRevisionId={LastCommit}");
+                await File.WriteAllTextAsync(stamp, "");
+            }
         }
         finally
         {
             OneBuildAtATime.Release();
         }
-        return new NodeBuild(commit, Built("KvStore.Server"), Built("KvStore.Cli"));
-
-        string Built(string project) => Path.Combine(folder, "artifacts", "bin", project, "release", $"{project}.dll");
+        return Path.Combine(folder, "artifacts", "bin", project, "release", $"{project}.dll");
     }
 
-    private static async Task Build(string commit, string folder)
+    /// <summary>The files get the time of their commit, so a repetition causes no rebuild.</summary>
+    private static async Task CheckOut(string folder)
     {
-        var (archive, stamp) = (Path.Combine(folder, "sources.tar"), Path.Combine(folder, "built"));
-        if (File.Exists(stamp)) return;
+        var archive = Path.Combine(folder, "sources.tar");
         Directory.CreateDirectory(folder);
-        await Run("git", "-C", Programs.Root, "archive", "--output", archive, commit);
+        await Run("git", "-C", Programs.Root, "archive", "--output", archive, LastCommit);
         await Run("tar", "-xf", archive, "-C", folder);
         File.Delete(archive);
-        foreach (var project in (string[])["KvStore.Server", "KvStore.Cli"])
-        {
-            // A release treats warnings as errors, so an advisory that was published after it would fail its restore.
-            await Run(
-                "dotnet", "build", Path.Combine(folder, "src", project), "-c", "Release", "-v", "quiet", "-nodeReuse:false",
-                "-p:NuGetAudit=false", "-p:RunAnalyzers=false", "-p:EnforceCodeStyleInBuild=false",
-                $"-p:SourceRevisionId={commit}");
-        }
-        await File.WriteAllTextAsync(stamp, "");
     }
 
     private static async Task Run(string program, params string[] arguments)

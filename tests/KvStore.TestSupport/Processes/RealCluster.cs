@@ -34,10 +34,6 @@ internal sealed class RealCluster(int size, int portOffset, string? parentFolder
     /// <summary>Like <see cref="Kv"/>, through <see cref="Programs.Execute"/>.</summary>
     public (string Output, double Seconds) TimeKv(params string[] arguments) => Programs.Execute("env", LineOf(arguments));
 
-    /// <summary>Like <see cref="Kv"/>, with another build.</summary>
-    public Task<Ended> KvOf(NodeBuild build, params string[] arguments) =>
-        Programs.Run("dotnet", [build.Cli, .. arguments, "--data", Folder]);
-
     /// <summary>Like <see cref="Kv"/>, with the given standard input.</summary>
     public Task<Ended> KvTyped(string typed, params string[] arguments) => Programs.Run("env", LineOf(arguments), typed);
 

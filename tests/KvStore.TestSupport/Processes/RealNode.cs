@@ -59,8 +59,8 @@ internal sealed class RealNode(string folder, NodePorts ports, string configurat
         File.WriteAllText(file, $$"""
             {{configuration}}
             {{Build.Settings}}
-            kv-store.doors { resp.port = {{ports.Resp}}, http.port = {{ports.Http}} }
-            kv-store.doors.resp.cluster.port = {{ClusterPort}}
+            kv-store.listeners { resp.port = {{ports.Resp}}, http.port = {{ports.Http}} }
+            kv-store.listeners.resp.cluster.port = {{ClusterPort}}
             {{(Build == NodeBuild.Today ? $"kv-store.listeners.dynamodb.port = {ports.DynamoDb}" : "")}}
             petabridge.cmd.port = {{ports.Console}}
             akka.remote.dot-netty.tcp { hostname = "{{Address}}", port = {{ports.Remoting}} }

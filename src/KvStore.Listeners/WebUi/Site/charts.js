@@ -4,7 +4,7 @@ import { chart } from './chart.js';
 import { h } from './dom.js';
 import { HOUR, LIVE, pointsOf } from './history.js';
 import { button, quiet, row } from './parts.js';
-import { capital, duration, names, number, percent, size } from './words.js';
+import { duration, number, percent, size } from './words.js';
 
 const BLUE = 'var(--accent)', GREEN = '#1fa58c', VIOLET = '#9775ee';
 
@@ -26,10 +26,6 @@ export function charts(cluster, isLive) {
 
 /** Says which nodes the charts lack, because their absence looks like a drop in traffic. @param {Cluster} cluster @param {Point[]} points */
 function omissions({ members }, points) {
-  const earlier = members.filter(member => member.report && !member.report.process);
-  if (earlier.length > 0) {
-    return quiet(`${capital(names(earlier))} ${earlier.length === 1 ? 'runs' : 'run'} an earlier release, which reports no history, CPU or memory.`);
-  }
   // Nodes that start together can take their first samples in different intervals.
   const fewest = Math.min(...points.slice(1).map(point => point.nodes));
   return fewest < members.length && quiet(`For some of this time, the charts have the figures of only ${fewest} of the ${members.length} nodes.`);

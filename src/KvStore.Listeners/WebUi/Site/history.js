@@ -5,7 +5,7 @@ import { sum } from './words.js';
 
 export const HOUR = 3_600_000, LIVE = 120_000, INTERVAL = 10_000;
 
-/** The current per-second rates of each node. `cpu` is null for release 0.4.0. @type {Map<string, NodeReport['requests'] & { cpu: number | null }>} */
+/** The current per-second rates of each node. @type {Map<string, NodeReport['requests'] & { cpu: number }>} */
 const rates = new Map();
 /** The last timely report of each node. @type {Map<string, NodeReport>} */
 const baselines = new Map();
@@ -40,8 +40,8 @@ export function pointsOf(now, period) {
 export function loadOf(members) {
   const known = members.flatMap(member => rates.get(member.id) ?? []);
   const times = (known[0]?.times ?? []).map((_, step) => sum(known.map(node => node.times[step] ?? 0)));
-  const cpus = known.flatMap(node => node.cpu ?? []);
-  const memories = members.flatMap(member => member.report?.process?.memoryBytes ?? []);
+  const cpus = known.map(node => node.cpu);
+  const memories = members.flatMap(member => member.report?.process.memoryBytes ?? []);
   return {
     nodes: known.length,
     rate: sum(times),
@@ -70,9 +70,7 @@ function measure(member) {
   rates.set(member.id, {
     failed: (next.requests.failed - last.requests.failed) / seconds,
     times: next.requests.times.map((answered, step) => (answered - last.requests.times[step]) / seconds),
-    cpu: next.process && last.process
-      ? Math.min(1, (next.process.cpuMilliseconds - last.process.cpuMilliseconds) / 1000 / seconds / next.process.processors)
-      : null,
+    cpu: Math.min(1, (next.process.cpuMilliseconds - last.process.cpuMilliseconds) / 1000 / seconds / next.process.processors),
   });
 }
 

@@ -8,7 +8,7 @@ import { fromBase64, fromText, inline } from './stored.js';
 import { capital, count, duration, instant, names } from './words.js';
 
 /** @typedef {{ at: number, microseconds: number, words: string[], client: string, clientName: string }} SlowCommand */
-/** @typedef {{ id: string, state: 'read' | 'earlier release' | 'no answer', slowerThan: number | null, commands: SlowCommand[] }} NodeLog */
+/** @typedef {{ id: string, state: 'read' | 'no answer', slowerThan: number | null, commands: SlowCommand[] }} NodeLog */
 /** @typedef {{ perNode: number, nodes: NodeLog[] }} SlowLogs */
 
 /** @type {SlowLogs | null} */
@@ -77,12 +77,10 @@ function shown({ perNode, nodes }, cluster) {
   const inState = (/** @type {NodeLog['state']} */ state) =>
     cluster.members.filter(member => nodes.some(node => node.id === member.id && node.state === state));
   const silent = inState('no answer');
-  const earlier = inState('earlier release');
   const read = nodes.filter(node => node.state === 'read');
   drawn ??= commandTable(read, cluster);
   return [
     silent.length > 0 && callout('warn', `${capital(names(silent))} did not answer, so the list is incomplete.`),
-    earlier.length > 0 && callout('note', `The list lacks ${names(earlier)}, because an earlier release does not send its slow log. Run SLOWLOG GET there.`),
     read.length > 0 && [
       drawn,
       quiet(`${thresholdOf(read)} The list has up to ${count(perNode, 'command')} of each node. `,

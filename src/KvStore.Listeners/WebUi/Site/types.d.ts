@@ -30,8 +30,7 @@ interface NodeReport {
   healing: { hints: { node: string; count: number }[]; delivered: number; compared: number; repaired: number };
   /** The images of the running ring change. `rate` is in bytes per second. */
   received: { bytes: number; rate: number };
-  /** Absent if the node runs release 0.4.0. */
-  process?: { cpuMilliseconds: number; processors: number; memoryBytes: number } | null;
+  process: { cpuMilliseconds: number; processors: number; memoryBytes: number };
   unreachable: string[];
   heartbeats: { node: string; count: number; suspicion: number }[];
 }

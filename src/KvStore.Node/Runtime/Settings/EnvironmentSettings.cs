@@ -25,13 +25,12 @@ internal static class EnvironmentSettings
             : null;
 
     /// <summary>
-    /// Returns an error for each setting with conflicting values: in variables whose names differ only in case, or under its
-    /// current and its former name.
+    /// Returns an error for each setting with conflicting values, in variables whose names differ only in case.
     /// </summary>
     public static IEnumerable<string> Contradictions(IEnumerable<KeyValuePair<string, string>> environment) =>
         from variable in environment
         where variable.Value.Length > 0 && IsSetting(variable.Key.ToUpperInvariant())
-        group variable by RenamedSettings.CurrentNameOf(PathOf(variable.Key)) into same
+        group variable by PathOf(variable.Key) into same
         where same.Select(variable => variable.Value).Distinct().Count() > 1
         select "environment variables "
             + $"{string.Join(" and ", same.Select(variable => variable.Key).Order(StringComparer.Ordinal))}: "

@@ -36,9 +36,8 @@ internal static class KnownSettings
     /// <summary>Like <see cref="RefuseOthers"/>, for an application, whose own sections may have any name.</summary>
     public static void RefuseUnknown(Config config, SettingsReader reader)
     {
-        foreach (var path in PathsOf(config)
-            .Where(path => !All.Contains(RenamedSettings.CurrentNameOf(path)) && !IsOfTheRuntime(path)))
-            reader.Mistake(path, $"is not a setting{Meant(RenamedSettings.CurrentNameOf(path))}");
+        foreach (var path in PathsOf(config).Where(path => !All.Contains(path) && !IsOfTheRuntime(path)))
+            reader.Mistake(path, $"is not a setting{Meant(path)}");
     }
 
     /// <summary>The paths of all values under the section.</summary>

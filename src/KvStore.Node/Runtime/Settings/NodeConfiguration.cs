@@ -76,7 +76,7 @@ internal sealed class NodeConfiguration
     /// </summary>
     public SettingsReader NewReader()
     {
-        var reader = new SettingsReader(Settings, Where) { PrefersFormer = PrefersFormer };
+        var reader = new SettingsReader(Settings, Where);
         foreach (var layer in _layers)
         {
             KnownSettings.RefuseOthers(layer.Config, reader);
@@ -98,17 +98,6 @@ internal sealed class NodeConfiguration
                && !value.IsObject()
            select place.Place.EndsWith(place.Path, StringComparison.Ordinal) ? place.Place : $"{place.Place}: {place.Path}",
     ];
-
-    /// <summary>Returns the location of the first setting in a section, or null if there is none.</summary>
-    public string? FirstPlaceIn(string section) =>
-        _layers.SelectMany(layer => layer.Places)
-            .FirstOrDefault(place => place.Path == section || place.Path.StartsWith(section + ".", StringComparison.Ordinal))
-            .Place;
-
-    /// <summary>Both names are one setting: the source with the highest precedence wins, and in it the last assignment.</summary>
-    private bool PrefersFormer(string former, string current) =>
-        _layers.Find(layer => layer.Has(former) || layer.Has(current)) is { } first && first.Has(former)
-        && (!first.Has(current) || first.LastAssignmentOf(former) >= first.LastAssignmentOf(current));
 
     private static List<SettingOverride> Given(IReadOnlyList<string> given, List<string> mistakes)
     {
@@ -169,8 +158,6 @@ internal sealed class NodeConfiguration
         public IReadOnlyList<(string Path, string Mistake)> Refused { get; } = RuntimeSettings.Tidy(Config);
 
         public bool Has(string path) => Config.HasPath(path) || Refused.Any(refused => refused.Path == path);
-
-        public int LastAssignmentOf(string path) => Places.Select(place => place.Path).ToList().LastIndexOf(path);
 
         /// <summary>Returns the location of a path, or else that of its enclosing section.</summary>
         public string? PlaceOf(string path) => Places.LastOrDefault(place => place.Path == path).Place

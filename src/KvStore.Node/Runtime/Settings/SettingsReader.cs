@@ -19,16 +19,10 @@ public sealed class SettingsReader(Config config, Func<string, string?>? where =
     /// <summary>The paths that have been read.</summary>
     public IReadOnlySet<string> PathsRead => _read;
 
-    /// <summary>
-    /// Returns whether the former name of a renamed setting (the first argument) takes precedence over its current name. A former
-    /// name has no default, so in a merged configuration its presence shows that the user set it.
-    /// </summary>
-    internal Func<string, string, bool> PrefersFormer { get; init; } = (former, _) => config.HasPath(former);
-
     internal bool IsStandalone => ConfigurationFiles.IsStandalone(config);
 
     /// <summary>Returns a reader of the same settings that has read nothing yet.</summary>
-    internal SettingsReader Restarted() => new(config, where) { PrefersFormer = PrefersFormer };
+    internal SettingsReader Restarted() => new(config, where);
 
     /// <exception cref="SettingsException">Any setting read so far was missing, unreadable or out of range.</exception>
     public void ThrowIfAny()
@@ -39,8 +33,7 @@ public sealed class SettingsReader(Config config, Func<string, string?>? where =
     public void Mistake(string path, string message)
     {
         _wrong.Add(path);
-        var given = AsGiven(path);
-        _mistakes.Add(where?.Invoke(given) is { } place ? $"{place}: {given}: {message}" : $"{given}: {message}");
+        _mistakes.Add(where?.Invoke(path) is { } place ? $"{place}: {path}: {message}" : $"{path}: {message}");
     }
 
     /// <summary>
@@ -149,10 +142,6 @@ public sealed class SettingsReader(Config config, Func<string, string?>? where =
         return text;
     }
 
-    /// <summary>Returns the name under which the effective value of a setting was given.</summary>
-    private string AsGiven(string path) =>
-        RenamedSettings.FormerNameOf(path) is { } former && PrefersFormer(former, path) ? former : path;
-
     /// <summary>Reads a value. Returns the nearest bound if it is out of range, or the minimum if it cannot be read.</summary>
     private T InRange<T>(string path, string kind, Func<HoconValue, T> read, T min, T max) where T : IComparable<T>
     {
@@ -166,7 +155,7 @@ public sealed class SettingsReader(Config config, Func<string, string?>? where =
     {
         _read.Add(path);
         result = default;
-        if (config.GetValue(AsGiven(path)) is not { } value)
+        if (config.GetValue(path) is not { } value)
         {
             Mistake(path, "is not set, and has no default");
             return false;
