@@ -27,6 +27,9 @@ internal static class DataKeys
     /// <summary>The areas of <see cref="SavedTree"/> and <see cref="LeafIndex"/>.</summary>
     public const byte TreeMarkArea = 0x05, TreeChangeArea = 0x06, LeafArea = 0x1A;
 
+    /// <summary>The strong keys of the first releases, which only KvStore.Upgrade reads.</summary>
+    public const byte RegisterArea = 0x11;
+
     private const byte NodeSpace = 0x00;
     private const byte PartitionSpace = 0x01;
     private const byte PeerArea = 0x04;
@@ -39,7 +42,6 @@ internal static class DataKeys
     private const byte IngestionArea = 0x04;
     private const byte ImageArea = 0x07;
     private const byte StateArea = 0x10;
-    private const byte RegisterArea = 0x11;
     private const byte PageArea = 0x12;
     private const byte StagingArea = 0x13;
     private const byte FloorArea = 0x16;
@@ -389,7 +391,7 @@ internal static class DataKeys
     public static bool TryReadRegister(ReadOnlySpan<byte> key, out PartitionId partition, out BucketKey name) =>
         TryReadUnder(RegisterArea, key, out partition, out name);
 
-    private static bool TryReadUnder(byte area, ReadOnlySpan<byte> key, out PartitionId partition, out BucketKey name)
+    internal static bool TryReadUnder(byte area, ReadOnlySpan<byte> key, out PartitionId partition, out BucketKey name)
     {
         (partition, name) = (default, default);
         if (key.Length <= PartitionHeader || key[0] != PartitionSpace || key[3] != area)

@@ -67,7 +67,13 @@ public sealed class DataSet : IDisposable
     /// <exception cref="StorageException">The engine failed to open: it is locked, damaged, or of a newer release, or the disk is
     /// full and the reserve is not enough.</exception>
     public static DataSet Open(
-        string directory, EngineOptions options, NodeId expected, NodeId fresh, ulong freshBits, bool mayBeEmpty = true)
+        string directory, EngineOptions options, NodeId expected, NodeId fresh, ulong freshBits, bool mayBeEmpty = true) =>
+        Open(directory, options, expected, fresh, freshBits, mayBeEmpty, convert: null);
+
+    /// <summary>Also passes the engine to <c>convert</c>, before anything is read or written.</summary>
+    internal static DataSet Open(
+        string directory, EngineOptions options, NodeId expected, NodeId fresh, ulong freshBits, bool mayBeEmpty,
+        Action<LsmStore>? convert)
     {
         // The directory would pass for an empty node, or for a node of the original cluster at some earlier time.
         if (options.FileSystem.Exists($"{StorePaths.Trimmed(directory)}/{RestoringMarker}"))
@@ -77,6 +83,7 @@ public sealed class DataSet : IDisposable
         var store = LsmStore.Open(directory, options);
         try
         {
+            convert?.Invoke(store);
             var known = ReadIdentity(store, directory);
             if (known is not null && !expected.IsNone && known.Node != expected)
                 throw new DataSetException(
@@ -188,7 +195,11 @@ public sealed class DataSet : IDisposable
     /// <exception cref="DataSetException">The store does not contain a node's data in a readable format.</exception>
     internal static IdentityRecord? ReadIdentity(LsmStore store, string directory)
     {
-        if (store.Get(DataKeys.Identity) is { } bytes)
+        var bytes = store.Get(DataKeys.Identity);
+        if (bytes is [IdentityRecord.ConvertingFormat, ..])
+            throw new DataSetException(
+                $"{directory} holds an unfinished conversion. Nothing was changed. Finish it with kv upgrade DIR...");
+        if (bytes is not null)
             return IdentityRecord.TryRead(bytes, out var identity)
                 ? identity
                 : throw new DataSetException($"{directory} has a format that this release cannot read. {Unreadable}");

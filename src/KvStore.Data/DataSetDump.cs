@@ -18,6 +18,17 @@ internal static class DataSetDump
     /// <summary>The columns of a line, separated by tabs.</summary>
     public const string Header = "partition\tbucket\tkey\tclock\tversions\tvalues";
 
+    /// <summary>
+    /// Options that open one store without changing its files. Background work is never run, because it would write to memory.
+    /// </summary>
+    public static EngineOptions Untouched => new()
+    {
+        CreateIfMissing = false,
+        FileSystem = new OverlayFileSystem(RealFileSystem.Instance),
+        Scheduler = () => new ManualScheduler(),
+        ReserveBytes = 0,
+    };
+
     /// <param name="directory">The node's data directory. Its files are not changed.</param>
     /// <param name="output">Receives the lines.</param>
     /// <param name="only">The only partition to print; null for all.</param>
@@ -28,7 +39,7 @@ internal static class DataSetDump
     public static long Write(
         string directory, TextWriter output, int? only = null, Action<LsmStore, PartitionId>? writeStrong = null)
     {
-        using var store = OpenUntouched(Path.GetFullPath(directory));
+        using var store = LsmStore.Open(Path.GetFullPath(directory), Untouched);
         if (DataSet.ReadIdentity(store, directory) is null)
             throw new DataSetException($"{directory} is empty: it has no node's data.");
         using var iterator = store.NewIterator(new IterateOptions { FillCache = false });
@@ -50,17 +61,6 @@ internal static class DataSetDump
 
         return keys;
     }
-
-    /// <summary>
-    /// Opens the store without changing its files. Background work is never run, because it would write to memory.
-    /// </summary>
-    private static LsmStore OpenUntouched(string directory) => LsmStore.Open(directory, new EngineOptions
-    {
-        CreateIfMissing = false,
-        FileSystem = new OverlayFileSystem(RealFileSystem.Instance),
-        Scheduler = () => new ManualScheduler(),
-        ReserveBytes = 0,
-    });
 
     private static string Line(int partition, string bucket, string key, SiblingSet set)
     {

@@ -16,6 +16,9 @@ public sealed record IdentityRecord(NodeId Node, ClusterId Cluster, ulong DataSe
     /// </summary>
     public const byte Format = 1;
 
+    /// <summary>Replaces <see cref="Format"/> while the data is being converted, so that no release opens it.</summary>
+    internal const byte ConvertingFormat = 0x81;
+
     private const int Size = 1 + 2 * NodeId.Size + sizeof(ulong);
 
     /// <summary>Encodes the format, the node, the cluster and the data set, all big-endian.</summary>

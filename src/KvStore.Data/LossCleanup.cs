@@ -66,7 +66,7 @@ internal static class LossCleanup
         }
     }
 
-    private static void DeletePages(WriteBatch batch, PartitionId partition, BucketKey name) =>
+    public static void DeletePages(WriteBatch batch, PartitionId partition, BucketKey name) =>
         batch.DeleteRange(DataKeys.Page(partition, name, 0), DataKeys.Page(partition, name, long.MaxValue));
 
     private static bool HasAllPages(CellMap cells)

@@ -11,7 +11,6 @@ using KvStore.Node.Disk;
 using KvStore.Node.Embedding;
 using KvStore.Node.Links;
 using KvStore.Node.Membership;
-using KvStore.Node.Persistence;
 using KvStore.Node.Settings;
 using KvStore.Storage;
 using KvStore.Storage.Vfs;

@@ -88,6 +88,27 @@ public sealed class StoredContentsSpec : IDisposable
         Assert.Empty(Indexes.Except(KindsOf(folder, folder.Read())));
     }
 
+    [Theory]
+    [InlineData("0.1.0", 1)]
+    [InlineData("0.3.0, joining", 4)]
+    [InlineData("0.5.0, joining", 5)]
+    public void A_join_at_an_old_version_was_killed_with_partitions_waiting_moving_and_moved(string release, int version)
+    {
+        using var cluster = StoredDirectories.Of(StoredCluster.Of(release)).Open();
+        var ring = cluster.Nodes.Select(node => node.Ring!).MaxBy(one => one.Epoch)!;
+        Assert.Equal(version, ring.Level);
+        Assert.Contains(MovePhase.Waiting, ring.Phases);
+        Assert.Contains(ring.Phases, phase => phase is MovePhase.WriteBothReadOld or MovePhase.WriteBothReadNew);
+        Assert.Contains(MovePhase.Done, ring.Phases);
+    }
+
+    [Fact]
+    public void The_backup_of_the_join_at_version_5_has_the_ring_change_in_flight()
+    {
+        StoredCluster.Of("0.5.0, joining").UnpackBackupTo(_directory);
+        Assert.True(BackupFolder.Open(_directory).Read().Ring is { IsChanging: true, Level: 5 });
+    }
+
     [Fact]
     public void The_node_that_ran_alone_has_sloppy_reservations() =>
         Assert.Empty(SloppyReservations.Except(KindsOf(StoredCluster.Sloppy, 1)));

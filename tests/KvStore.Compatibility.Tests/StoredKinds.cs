@@ -9,6 +9,8 @@ using KvStore.Core.Strong;
 using KvStore.Core.Transactions;
 using KvStore.Data;
 using KvStore.Storage;
+using KvStore.Upgrade.Rings;
+using KvStore.Upgrade.SloppyCommits;
 
 namespace KvStore.Compatibility;
 
@@ -21,6 +23,7 @@ internal static class StoredKinds
     public static List<string> In(LsmStore store)
     {
         var kinds = new List<string?>();
+        var ring = StoredRings.CurrentIn(store)!;
         using var records = store.NewIterator(new IterateOptions());
         for (records.SeekToFirst(); records.Valid; records.Next())
         {
@@ -29,8 +32,8 @@ internal static class StoredKinds
             else if (!DataKeys.TryReadState(key, out _, out var name)) kinds.Add(OfRecord(key, value));
             else if (PartKeys.IsRecord(name))
                 kinds.AddRange(PreparedPart.In(StateOf(value)).Select(part => OfPreparedPart(store, part)));
-            else if (TransactionKeys.IsReservation(name))
-                kinds.AddRange(Reservation.In(StateOf(value)).Select(reservation => OfReservation(store, reservation)));
+            else if (name.Bucket == TransactionKeys.Bucket && name.Key.Span.StartsWith("r/"u8))
+                kinds.AddRange(SloppyReservation.In(StateOf(value), ring).Select(one => OfReservation(store, one)));
             else kinds.AddRange(StateOf(value).Siblings.ToArray().SelectMany(OfSibling));
         }
         return [.. kinds.OfType<string>()];
@@ -76,14 +79,14 @@ internal static class StoredKinds
         return RowDraft.Of(log, [log.ReadBatch(state.Applied.Slot + 1).Writes]);
     }
 
-    private static string OfReservation(LsmStore store, Reservation reservation)
+    private static string OfReservation(LsmStore store, SloppyReservation reservation)
     {
-        var decision = TransactionKeys.DecisionOf(reservation.Transaction);
+        var decision = new BucketKey(TransactionKeys.Bucket, SloppyRecords.DecisionOf(reservation.Transaction));
         using var records = store.NewIterator(new IterateOptions());
         for (records.SeekToFirst(); records.Valid; records.Next())
         {
             if (DataKeys.TryReadState(records.Key, out _, out var name) && name == decision)
-                return StateOf(records.Value.ToArray()).Siblings[0].Value.Span is [(byte)StepOutcome.Committed, ..]
+                return SloppyRecords.KeysOfCommit(StateOf(records.Value.ToArray())) is not null
                     ? "committed reservation"
                     : "ended reservation";
         }

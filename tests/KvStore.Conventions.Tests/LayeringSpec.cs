@@ -14,11 +14,12 @@ public sealed partial class LayeringSpec
         ["KvStore.Data"] = ["KvStore.Core", "KvStore.Storage"],
         ["KvStore.Backups.S3"] = ["KvStore.Data"],
         ["KvStore.Wire"] = ["KvStore.Core"],
+        ["KvStore.Upgrade"] = ["KvStore.Commands", "KvStore.Data", "KvStore.Wire"],
         ["KvStore.Transport"] = [],
         ["KvStore.Node"] =
         [
             "KvStore.Client", "KvStore.Commands", "KvStore.Core", "KvStore.Storage", "KvStore.Data", "KvStore.Tables",
-            "KvStore.Transport", "KvStore.Wire",
+            "KvStore.Transport", "KvStore.Upgrade", "KvStore.Wire",
         ],
         ["KvStore.Client"] = ["KvStore.Commands", "KvStore.Transport", "KvStore.Wire"],
         ["KvStore.DynamoDb"] = ["KvStore.Node", "KvStore.Tables"],
@@ -30,7 +31,10 @@ public sealed partial class LayeringSpec
         ["KvStore.Hosting"] = ["KvStore.Client.Hosting", "KvStore.Listeners"],
         ["KvStore.Testing"] = ["KvStore.Node"],
         ["KvStore.Cli"] =
-            ["KvStore.Backups.S3", "KvStore.Client", "KvStore.Commands", "KvStore.Storage", "KvStore.Data", "KvStore.Tables"],
+        [
+            "KvStore.Backups.S3", "KvStore.Client", "KvStore.Commands", "KvStore.Storage", "KvStore.Data", "KvStore.Tables",
+            "KvStore.Upgrade",
+        ],
         ["KvStore.Console"] = [],
     };
 

@@ -41,8 +41,6 @@ public sealed class UpgradeSpec : IAsyncLifetime
         await RingChanges.UntilSettled(_cluster.Api(1));
         await Waiting.Until(
             async () => await _cluster.Api(1).Number("status", "level") == ClusterVersion.Highest, "the level has risen");
-        await Waiting.Until(
-            async () => !(await _cluster.Api(1).Get("status")).GetProperty("migrating").GetBoolean(), "the migration has ended");
         await Waiting.UntilHintsAreDelivered(nodes.Select(_cluster.Api));
         await Waiting.UntilTreesAreEqual(nodes.Select(_cluster.Api));
         foreach (var node in nodes.TakeLast(2)) await RepliesAre(stored.Answers, through: node);
@@ -54,12 +52,33 @@ public sealed class UpgradeSpec : IAsyncLifetime
         await ThePrimariesHoldAlike(nodes);
     }
 
+    [Fact]
+    public async Task Kv_upgrade_converts_the_directories_of_all_members_and_of_no_fewer()
+    {
+        var stored = StoredCluster.Of("0.2.0");
+        _cluster = await ProcessCluster.Started(new RealCluster(stored.Nodes, StoredCluster.PortOffset), async cluster =>
+        {
+            stored.UnpackTo(cluster.Folder);
+            var refused = await Programs.Kv("upgrade", cluster.DataOf(1), cluster.DataOf(2));
+            Assert.Equal(1, refused.ExitCode);
+            Assert.Contains("these members are missing", refused.Errors, StringComparison.Ordinal);
+
+            var converted = await Programs.Kv("upgrade", cluster.DataOf(1), cluster.DataOf(2), cluster.DataOf(3));
+            converted.EnsureSuccess("kv upgrade");
+            Assert.Equal(3, converted.Output.Split('\n').Count(line => line.EndsWith("\t3\t6", StringComparison.Ordinal)));
+            await cluster.Up();
+        });
+        Assert.Contains("is in use", (await Programs.Kv("upgrade", _cluster.DataOf(1))).Errors, StringComparison.Ordinal);
+        await RepliesAre(stored.Answers.Where(read => read.Command.Contains("locks", StringComparison.Ordinal)), through: 3);
+    }
+
     [Theory]
     [InlineData("0.2.0")]
     [InlineData("0.3.0")]
     [InlineData("0.4.0")]
     [InlineData("0.5.0")]
     [InlineData("0.5.0, moving")]
+    [InlineData("0.5.0, joining")]
     public async Task A_backup_of_an_earlier_release_is_verified_and_restored(string release)
     {
         var stored = StoredCluster.Of(release);
@@ -85,6 +104,7 @@ public sealed class UpgradeSpec : IAsyncLifetime
     [InlineData("0.4.0")]
     [InlineData("0.5.0")]
     [InlineData("0.5.0, moving")]
+    [InlineData("0.5.0, joining")]
     public async Task A_new_cluster_starts_from_a_backup_of_an_earlier_release(string release)
     {
         var stored = StoredCluster.Of(release);

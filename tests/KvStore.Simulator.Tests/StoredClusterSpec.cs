@@ -6,6 +6,7 @@ using KvStore.Commands.Codecs;
 using KvStore.Core.Calls;
 using KvStore.Core.Identity;
 using KvStore.Core.Placement;
+using KvStore.Data;
 using KvStore.Node;
 using KvStore.Node.Counting;
 using KvStore.Releases;
@@ -78,7 +79,6 @@ public sealed class StoredClusterSpec
     [Fact]
     public void An_interrupted_migration_ends_with_the_latest_value_of_every_key() => Run(StoredCluster.Migrating, async node =>
     {
-        Assert.False(node.Ring.IsMigrating);
         for (var key = 1; key <= 500; key++) Assert.Equal($"value:{key}", await Get(node, "locks", $"key:{key}"));
         Assert.Equal("new", await Get(node, "locks", "replaced"));
         Assert.Equal("101", await Get(node, "locks", "counter"));
@@ -86,16 +86,36 @@ public sealed class StoredClusterSpec
         Assert.Null(await Get(node, "locks", "gone"));
     });
 
-    /// <summary>A node was joining the cluster of 0.1.0, so its registers must first finish their move.</summary>
+    /// <summary>A node was joining the cluster of 0.1.0, so its new logs then move.</summary>
     [Theory]
     [InlineData("0.1.0", "round-2-node-3")]
     [InlineData("0.2.0", "round-2-writer-3")]
     public void The_registers_of_an_earlier_release_are_migrated(string release, string value) =>
         Run(StoredCluster.Of(release), async node =>
         {
-            Assert.False(node.Ring.IsChanging || node.Ring.IsMigrating);
+            Assert.False(node.Ring.IsChanging);
             Assert.Equal(value, await Get(node, "locks", "door"));
             Assert.Null(await Get(node, "locks", "gone:1"));
+        });
+
+    [Theory]
+    [InlineData("0.3.0, joining")]
+    [InlineData("0.5.0, joining")]
+    public void A_join_that_was_killed_with_streams_on_their_way_ends_with_every_key(string release) =>
+        Run(StoredCluster.Of(release), async node =>
+        {
+            Assert.False(node.Ring.IsChanging);
+            Assert.Equal(StoredCluster.Of(release).Nodes, node.Ring.Members.Length);
+            for (var key = 1; key <= 1000; key++)
+                Assert.Equal(key % 10 == 0 ? null : $"value:{key}", await Get(node, "default", $"key:{key}"));
+            for (var key = 1; key <= 500; key++) Assert.Equal($"value:{key}", await Get(node, "locks", $"key:{key}"));
+
+            // A quorum read would hide a key that the new node lacks.
+            var names = Enumerable.Range(1, 1000).Where(key => key % 10 != 0)
+                .Select(key => new BucketKey(BucketName.Default, Key.Of($"key:{key}")))
+                .Where(name => node.Ring.PreferenceList(name, node.Ring.Replicas).IsPrimary(node.Settings.Id)).ToList();
+            Assert.NotEmpty(names);
+            Assert.All(names, name => Assert.True(node.Disk.Store.Contains(DataKeys.State(node.Ring.PartitionOf(name), name))));
         });
 
     [Fact]

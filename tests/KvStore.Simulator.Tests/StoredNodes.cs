@@ -1,7 +1,6 @@
 using Akka.Actor;
 using Akka.Configuration;
 using KvStore.Core.Identity;
-using KvStore.Core.Placement;
 using KvStore.Node;
 using KvStore.Node.Actors;
 using KvStore.Node.Disk;
@@ -19,26 +18,27 @@ internal static class StoredNodes
     private const int Port = 4053;
     private const int FirstPort = Port + StoredCluster.PortOffset;
 
-    public static Task<KvNode[]> Start(World world, StoredCluster stored) =>
-        Task.WhenAll(Load(world, stored).Select(node => node.Start()));
-
-    /// <summary>The clocks continue a minute after the cluster stopped, so its data never ages.</summary>
-    public static List<Member> Load(World world, StoredCluster stored)
+    /// <summary>Starts all nodes as kv up does: it converts their data together only if a node cannot convert its own.</summary>
+    public static Task<KvNode[]> Start(World world, StoredCluster stored)
     {
-        var directory = Directory.CreateTempSubdirectory("kv-stored-").FullName;
-        try
+        var directories = StoredDirectories.Of(stored);
+        if (NeedsAllNodes(directories)) directories.Convert();
+        return Task.WhenAll(Load(world, directories).Select(node => node.Start()));
+    }
+
+    public static List<Member> Load(World world, StoredDirectories directories)
+    {
+        var members = new List<Member>();
+        foreach (var (directory, settings) in directories.All.Zip(directories.Settings))
         {
-            stored.UnpackTo(directory);
-            var machines = Enumerable.Range(1, stored.Nodes).Select(node => world.AddMachine($"n{node}")).ToList();
-            var stoppedAt = stored.StoppedAt
-                ?? Directory.GetFiles(directory, "*", SearchOption.AllDirectories).Max(file => File.GetLastWriteTimeUtc(file));
-            foreach (var machine in machines) machine.ClockOffset += stoppedAt.AddMinutes(1) - World.Epoch;
-            return machines.ConvertAll(machine => Load(world, machine, Path.Combine(directory, $"{machine.Index + 1}")));
+            var machine = world.AddMachine($"n{members.Count + 1}");
+            machine.ClockOffset += directories.Now - World.Epoch;
+            var files = new MemoryFileSystem();
+            files.CreateDirectory("/data");
+            directories.CopyTo(directory, files, "/data");
+            members.Add(new Member(world, machine, files, settings));
         }
-        finally
-        {
-            Directory.Delete(directory, recursive: true);
-        }
+        return members;
     }
 
     /// <summary>Returns a new node without data, which asks the first node to join when it starts.</summary>
@@ -53,13 +53,10 @@ internal static class StoredNodes
             """);
     }
 
-    private static Member Load(World world, SimulatedMachine machine, string folder)
+    private static bool NeedsAllNodes(StoredDirectories directories)
     {
-        var files = new MemoryFileSystem();
-        files.CreateDirectory("/data");
-        foreach (var file in Directory.GetFiles(Path.Combine(folder, "data")).Order(StringComparer.Ordinal))
-            files.Put($"/data/{Path.GetFileName(file)}", File.ReadAllBytes(file));
-        return new Member(world, machine, files, File.ReadAllText(Path.Combine(folder, "node.conf")));
+        using var cluster = (directories with { Files = directories.Files.Clone() }).Open();
+        return cluster.Nodes.Any(node => node.WhyNotAlone() is not null);
     }
 
     /// <summary>A machine with a node's files and settings.</summary>
@@ -67,8 +64,7 @@ internal static class StoredNodes
     {
         private MemoryFileSystem _files = files;
 
-        /// <param name="highest">The highest cluster version that the node's release supports.</param>
-        public Task<KvNode> Start(int highest = ClusterVersion.Highest)
+        public Task<KvNode> Start()
         {
             if (!machine.IsUp) machine.Restart();
             var process = machine.Process;
@@ -80,7 +76,6 @@ internal static class StoredNodes
                 """).WithFallback(ConfigurationFiles.Reference).WithFallback(ConfigurationFactory.Default());
             return KvNode.Start(process.Start("kv", config), NodeSettings.Read(config), new NodeStartup(NodeId.None)
             {
-                Highest = highest,
                 FileSystem = _files,
                 Scheduler = () => new SimulatedEngineScheduler(process),
                 Network = _ => new Loopback(world, machine, world.Network.RouteOf(process, Port)),

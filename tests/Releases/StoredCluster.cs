@@ -30,7 +30,11 @@ internal sealed record StoredCluster(string Release, string Folder, int Nodes)
     public static StoredCluster Moving { get; } = new("0.5.0, moving", "55845622/Data/moving", 5);
 
     public static IReadOnlyList<StoredCluster> All { get; } =
-        [new("0.1.0", "4116f70/Data", 5), new("0.2.0", "534fd6f/Data", 3), Third, Migrating, Fourth, Sloppy, Fifth, Moving];
+    [
+        new("0.1.0", "4116f70/Data", 5), new("0.2.0", "534fd6f/Data", 3), Third, Migrating,
+        new("0.3.0, joining", "60b50ff4/Data/joining", 4), Fourth, Sloppy, Fifth, Moving,
+        new("0.5.0, joining", "55845622/Data/joining", 5),
+    ];
 
     /// <summary>Whether it has the accounts and the tables of sample-data.sh.</summary>
     public bool HasAccounts => this == Third || HasSites;

@@ -1,10 +1,11 @@
 using System.CommandLine;
-using System.Globalization;
 using System.Diagnostics;
+using System.Globalization;
 using System.Runtime.InteropServices;
 using KvStore.Cli.LocalCluster;
 using KvStore.Cli.Nodes;
 using KvStore.Cli.Output;
+using KvStore.Cli.Upgrades;
 using KvStore.Core.Buckets;
 using KvStore.Transport.Delays;
 
@@ -160,6 +161,7 @@ internal static class UpCommand
         {
             directory.WriteNodeFiles(cluster);
             if (!areOthersRunning) directory.HealNetworkPartition();
+            if (!areOthersRunning && !cluster.IsConverted) DirectoryUpgrade.RunIfNeeded(missing.Select(directory.DataFolder));
             foreach (var node in missing)
             {
                 var running = NodeProcess.Start(directory, node, init: !cluster.IsFounded);
@@ -189,7 +191,7 @@ internal static class UpCommand
         }
 
         var wasRestoring = cluster.IsRestoring;
-        cluster = cluster with { IsFounded = true, IsRestoring = false };
+        cluster = cluster with { IsFounded = true, IsRestoring = false, IsConverted = cluster.IsConverted || !areOthersRunning };
         directory.Save(cluster);
         if (wasRestoring) directory.EndRestore(cluster);
         return cluster;

@@ -1,12 +1,16 @@
 using System.CommandLine;
 using System.Diagnostics;
+using KvStore.Cli.Nodes;
 using KvStore.Cli.Output;
 using KvStore.Cli.Upgrades;
 using KvStore.Core.Placement;
 
 namespace KvStore.Cli.Commands;
 
-/// <summary>kv upgrade --check: exit code 0 when any one node may be stopped now, and 1 when not. It changes nothing.</summary>
+/// <summary>
+/// kv upgrade DIR... converts the data of stopped nodes. kv upgrade --check changes nothing, and has the exit code 0 when any one
+/// node may be stopped now, and 1 when not.
+/// </summary>
 internal static class UpgradeCommand
 {
     private const int LongestWait = 86_400;
@@ -16,6 +20,11 @@ internal static class UpgradeCommand
 
     public static Command Create()
     {
+        var directories = new Argument<string[]>("DIR")
+        {
+            Description = "the data directories of all nodes, which must be stopped",
+            Arity = ArgumentArity.ZeroOrMore,
+        };
         var check = new Option<bool>("--check") { Description = "report whether a node can be stopped now, and what to do next" };
         var wait = new Option<int>("--wait")
         {
@@ -24,37 +33,58 @@ internal static class UpgradeCommand
         };
         var risk = new Option<bool>("--accept-risk")
         {
-            Description = "only warn of damaged data, and of buckets that fail while a node is stopped",
+            Description = "convert although members are missing. With --check, only warn of damaged data, "
+                + "and of buckets that fail while a node is stopped",
         };
         var alone = new Option<bool>("--this-node")
         {
             Description = "query only one node, if the HTTP ports of the others are unreachable",
         };
-        return HttpVerb.Create("upgrade", "Check whether the cluster is ready for the next node to be updated.", async context =>
+        var cluster = new ClusterOptions();
+        var command = HttpVerb.Declare(
+            "upgrade", "Check whether the next node can be updated, or convert the data of an earlier release.", cluster,
+            [directories, check, wait, risk, alone]);
+        command.SetAction(async (parsed, cancelled) =>
         {
-            var parsed = context.Parsed;
+            if (parsed.GetValue(directories) is [_, ..] given)
+            {
+                if (parsed.GetValue(check) || parsed.GetValue(alone) || parsed.GetValue(wait) != 0)
+                    throw new CliException(
+                        ExitCode.Usage, "--check, --wait and --this-node are for a running cluster, and take no directory; "
+                        + "nothing was done.");
+                DirectoryUpgrade.Run(given, parsed.GetValue(risk), cluster.WantsJson(parsed));
+                return ExitCode.Done;
+            }
             if (!parsed.GetValue(check))
                 throw new CliException(
                     ExitCode.Usage,
-                    $"this command installs nothing; nothing was done. {Installation.Kv} upgrade --check says what to do.");
+                    $"this command installs nothing; nothing was done. {Installation.Kv} upgrade --check says what to do, and "
+                    + $"{Installation.Kv} upgrade DIR... converts the data of stopped nodes.");
             if (parsed.GetValue(wait) is < 0 or > LongestWait)
                 throw new CliException(ExitCode.Usage, $"--wait must be from 0 to {LongestWait} seconds. Nothing was done.");
-            try
-            {
-                var survey = new UpgradeSurvey(context.Cluster, asksOthers: !parsed.GetValue(alone));
-                var verdict = await UntilReady(
-                    survey, parsed.GetValue(risk), TimeSpan.FromSeconds(parsed.GetValue(wait)), context.Cancelled);
-                if (context.WantsJson) WriteJson(verdict);
-                else Write(verdict);
-                return verdict.IsReady ? ExitCode.Done : ExitCode.Failed;
-            }
-            catch (OperationCanceledException)
-            {
-                throw new CliException(
-                    ExitCode.Failed,
-                    "stopped before the check finished; nothing was changed. Check again before you stop a node.");
-            }
-        }, check, wait, risk, alone);
+            return await Check(
+                cluster.Open(parsed, cancelled), !parsed.GetValue(alone), parsed.GetValue(risk),
+                TimeSpan.FromSeconds(parsed.GetValue(wait)));
+        });
+        return command;
+    }
+
+    private static async Task<int> Check(VerbContext context, bool asksOthers, bool acceptsRisk, TimeSpan longest)
+    {
+        try
+        {
+            var survey = new UpgradeSurvey(context.Cluster, asksOthers);
+            var verdict = await UntilReady(survey, acceptsRisk, longest, context.Cancelled);
+            if (context.WantsJson) WriteJson(verdict);
+            else Write(verdict);
+            return verdict.IsReady ? ExitCode.Done : ExitCode.Failed;
+        }
+        catch (OperationCanceledException)
+        {
+            throw new CliException(
+                ExitCode.Failed,
+                "stopped before the check finished; nothing was changed. Check again before you stop a node.");
+        }
     }
 
     /// <summary>Polls until the cluster is ready or the timeout expires, and returns the last verdict.</summary>

@@ -3,7 +3,6 @@ using KvStore.Core.Counting;
 using KvStore.Core.Identity;
 using KvStore.Core.Journals;
 using KvStore.Core.Objects;
-using KvStore.Core.Registers;
 using KvStore.Core.Rows;
 using KvStore.Core.Strong;
 using KvStore.Core.Transactions;
@@ -11,6 +10,7 @@ using KvStore.Data;
 using KvStore.Storage;
 using KvStore.Tables.Partitions;
 using KvStore.Tables.Values;
+using KvStore.Upgrade.Registers;
 using KvStore.Wire;
 
 namespace KvStore.Cli.Dumps;
@@ -62,20 +62,10 @@ internal sealed class StrongDump(string directory, TextWriter output)
         : value.Members is { } members ? $"{value.Type.Name()}:{members.Count}:{members.Cells.Sum:x16}"
         : HashOf(value.Bytes);
 
-    /// <summary>Returns the strong keys of cluster version 3. A key's row in the log supersedes its register.</summary>
-    private Dictionary<BucketKey, (ulong Version, string Value)> RegistersIn(LsmStore store)
-    {
-        var found = new Dictionary<BucketKey, (ulong, string)>();
-        using var records = store.NewIterator(new IterateOptions { Prefix = DataKeys.Registers(_partition), FillCache = false });
-        for (records.SeekToFirst(); records.Valid; records.Next())
-        {
-            if (DataKeys.TryReadRegister(records.Key, out var key)
-                && WireCodec.DecodeRegister(records.Value.ToArray()).Value is { } register
-                && RegisterImport.ValueOf(register) is { Version: > 0 } value)
-                found[key] = (value.Version, ValueOf(value));
-        }
-        return found;
-    }
+    /// <summary>Returns the strong keys in registers. A key's row in the log supersedes its register.</summary>
+    private Dictionary<BucketKey, (ulong Version, string Value)> RegistersIn(LsmStore store) =>
+        StoredRegisters.In(store, _partition).Where(one => one.Register.Value.Version > 0)
+            .ToDictionary(one => one.Name, one => (one.Register.Value.Version, ValueOf(one.Register.Value)));
 
     private void WriteKeys(RowDraft rows, BucketRows bucket, Dictionary<BucketKey, (ulong, string)> registers)
     {

@@ -126,6 +126,8 @@ internal sealed class ClusterDirectory
 
     public string NodeFolder(LocalNode node) => System.IO.Path.Combine(Path, $"{node.Index}");
 
+    public string DataFolder(LocalNode node) => System.IO.Path.Combine(NodeFolder(node), "data");
+
     public string LogFile(LocalNode node) => System.IO.Path.Combine(NodeFolder(node), "log");
 
     public string StopFile(LocalNode node) => System.IO.Path.Combine(NodeFolder(node), "stop");

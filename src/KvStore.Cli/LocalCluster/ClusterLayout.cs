@@ -20,6 +20,10 @@ internal sealed record ClusterLayout(IReadOnlyList<LocalNode> Nodes, bool IsFoun
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool IsRestoring { get; init; }
 
+    /// <summary>Whether this release has started all nodes, so that their data needs no conversion.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool IsConverted { get; init; }
+
     /// <summary>The policy of the default bucket, if it was chosen when the cluster was created.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public string? Policy { get; init; }

@@ -32,8 +32,6 @@ internal sealed class BackupSurvey(MergedBackup backup, RestoreSelection selecti
 
     public long LargestValue { get; private set; }
 
-    public bool HasArrays { get; private set; }
-
     /// <summary>A description of the data that cannot be restored, or null if there is none.</summary>
     public string? Loss => _lost.Count > 0 ? $"{_lost.Count} partitions have no complete, readable copy" : _oversized;
 
@@ -133,7 +131,6 @@ internal sealed class BackupSurvey(MergedBackup backup, RestoreSelection selecti
             if (key.Part is { IsLast: false }) _unfinished.Add(new BucketKey(bucket, key.Key));
             else if (!key.IsWhole) _unfinished.Remove(new BucketKey(bucket, key.Key));
             LargestValue = Math.Max(LargestValue, key.LargestValue);
-            HasArrays |= key.Part?.Members.Type == ObjectType.Array;
             Measure(key, VolumeOf(bucket));
         }
         _sizes[bucket] = size;

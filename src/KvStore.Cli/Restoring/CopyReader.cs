@@ -3,14 +3,12 @@ using KvStore.Core.Cells;
 using KvStore.Core.Identity;
 using KvStore.Core.PartitionLogs;
 using KvStore.Core.Paxos;
-using KvStore.Core.Registers;
-using KvStore.Core.Replication;
 using KvStore.Core.Restoring;
 using KvStore.Core.Rows;
-using KvStore.Core.StrongCalls;
 using KvStore.Data;
 using KvStore.Data.Backups;
 using KvStore.Storage;
+using KvStore.Upgrade.Registers;
 using KvStore.Wire;
 
 namespace KvStore.Cli.Restoring;
@@ -39,35 +37,25 @@ internal sealed class CopyReader(SavedCluster saved, NodeCopy copy) : IDisposabl
 
     private PartitionCopy ReadDescription(PartitionId partition) => Guarded(() =>
     {
-        // As on a node, a partition without metadata is a fallback replica under the current ring.
-        var meta = ReplicaMeta.StandIn with { Fence = saved.Manifest.Ring.Epoch };
-        if (HasStaleKeys(partition)) return new PartitionCopy(copy.Node, meta, RegisterFloor.None, new Lazy<ulong>(0UL));
-        if (_store.Value.Get(DataKeys.Meta(partition)) is { } bytes && !ReplicaMetaCodec.TryRead(bytes, out meta))
-            throw Unreadable();
-        var floor = _store.Value.Get(DataKeys.Floor(partition)) is { } stored
-            ? WireCodec.DecodeFloor(stored)
-            : RegisterFloor.None;
-        var lastMinted = new Lazy<ulong>(() =>
-            Records(DataKeys.States(partition), _ => true, StateOf).Select(record => record.Held.Context[meta.Tenure!.Value])
-                .DefaultIfEmpty().Max());
-        var pages = new StoredPages(_store.Value, copy.Node, partition);
-        return new PartitionCopy(copy.Node, meta with { IsWhole = meta.IsWhole && !copy.IsForHints }, floor, lastMinted)
+        var stored = StoredCopy.Describe(_store.Value, copy.Node, partition, saved.Manifest.Ring.Epoch);
+        return stored with
         {
-            ReadCells = (key, cells, type) => Guarded(cells.On(pages, key).All(type)),
-            Pages = pages,
-            Parts = StoredReservations.PartsIn(_store.Value, partition),
+            Meta = stored.Meta with { IsWhole = stored.Meta.IsWhole && !copy.IsForHints },
+            LastMinted = new Lazy<ulong>(() => Guarded(() => stored.LastMinted.Value)),
+            ReadCells = (key, cells, type) => Guarded(stored.ReadCells(key, cells, type)),
         };
     });
 
     public IEnumerable<(Key Key, SiblingSet Held)> States(BackupPart part, Func<Key, bool> takes) =>
         Guarded(() => HasStates(part) && !HasStaleKeys(part.Partition))
-            ? Records(DataKeys.States(part.Partition, part.Bucket.Name), takes, StateOf)
+            ? StatesUnder(DataKeys.States(part.Partition, part.Bucket.Name), takes)
             : [];
 
-    public IEnumerable<(Key Key, AcceptorState<RegisterValue> Held)> Registers(BackupPart part, Func<Key, bool> takes) =>
-        Guarded(() => HasStaleKeys(part.Partition))
-            ? []
-            : Records(DataKeys.Registers(part.Partition, part.Bucket.Name), takes, RegisterOf);
+    public IEnumerable<(Key Key, Register Held)> Registers(BackupPart part) =>
+        Guarded(() => HasStaleKeys(part.Partition)) ? [] : Guarded(StoredRegisters.In(_store.Value, part.Partition, part.Bucket));
+
+    public Ballot RegisterFloorOf(PartitionId partition) =>
+        Guarded(() => StoredRegisters.FloorOf(_store.Value, partition).Ballot);
 
     public LogState? LogStateOf(PartitionId partition) => Guarded(() => LogOf(partition).ReadState());
 
@@ -90,8 +78,7 @@ internal sealed class CopyReader(SavedCluster saved, NodeCopy copy) : IDisposabl
         if (_store.IsValueCreated) _store.Value.Dispose();
     }
 
-    /// <summary>A move's image may be older than a flush or a reaped delete, so a merge would revive keys.</summary>
-    private bool HasStaleKeys(PartitionId partition) => _store.Value.Get(DataKeys.Image(partition)) is not null;
+    private bool HasStaleKeys(PartitionId partition) => StoredCopy.HasStaleKeys(_store.Value, partition);
 
     private bool HasStates(BackupPart part)
     {
@@ -106,23 +93,22 @@ internal sealed class CopyReader(SavedCluster saved, NodeCopy copy) : IDisposabl
         return _gap.End.AsSpan().StartsWith(prefix);
     }
 
-    private IEnumerable<(Key Key, T Held)> Records<T>(byte[] prefix, Func<Key, bool> takes, Func<ReadOnlyMemory<byte>, T> decode)
+    private IEnumerable<(Key Key, SiblingSet Held)> StatesUnder(byte[] prefix, Func<Key, bool> takes)
     {
         using var records = Guarded(() => _store.Value.NewIterator(new IterateOptions { Prefix = prefix, FillCache = false }));
         var isBegun = false;
         foreach (var record in ReadAhead.Of(() => Guarded(NextChunk), saved.IsSingleThreaded)) yield return record;
 
-        List<(Key, T)> NextChunk()
+        List<(Key, SiblingSet)> NextChunk()
         {
             if (!isBegun) records.SeekToFirst();
             isBegun = true;
-            var chunk = new List<(Key, T)>();
+            var chunk = new List<(Key, SiblingSet)>();
             for (var bytes = 0; records.Valid && bytes < ChunkBytes; records.Next())
             {
-                if (!DataKeys.TryReadState(records.Key, out _, out var name) && !DataKeys.TryReadRegister(records.Key, out name))
-                    throw Unreadable();
+                if (!DataKeys.TryReadState(records.Key, out _, out var name)) throw Unreadable();
                 if (!takes(name.Key)) continue;
-                chunk.Add((name.Key, decode(records.Value.ToArray())));
+                chunk.Add((name.Key, StateOf(records.Value.ToArray())));
                 bytes += records.Key.Length + records.Value.Length;
             }
             return chunk;
@@ -130,14 +116,6 @@ internal sealed class CopyReader(SavedCluster saved, NodeCopy copy) : IDisposabl
     }
 
     private StoredLog LogOf(PartitionId partition) => new(_store.Value, new LogKeys(partition)) { FillsCache = false };
-
-    private AcceptorState<RegisterValue> RegisterOf(ReadOnlyMemory<byte> bytes)
-    {
-        var state = WireCodec.DecodeRegister(bytes);
-        return state.Value is { } value && PackedMembers.Of(value.Type, value.Data) is { Members: null }
-            ? throw Unreadable()
-            : state;
-    }
 
     private SiblingSet StateOf(ReadOnlyMemory<byte> bytes) =>
         SiblingSetCodec.TryRead(bytes, out var state) ? state : throw Unreadable();

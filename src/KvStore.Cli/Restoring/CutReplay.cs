@@ -6,6 +6,7 @@ using KvStore.Data;
 using KvStore.Data.Archives;
 using KvStore.Data.Backups;
 using KvStore.Storage;
+using KvStore.Upgrade.Rings;
 using KvStore.Wire;
 
 namespace KvStore.Cli.Restoring;

@@ -94,7 +94,7 @@ internal sealed class EarlierRestore(
             var isMissing = await IsMissing(bucket, marker, survey);
             if (isMissing) buckets.Add(bucket.Name);
         }
-        var tables = await new MissingTables(SavedRing, survey, target, marker, cancelled).Find(state.Ring, HasConsent);
+        var tables = await new MissingTables(SavedRing, survey, target, marker, cancelled).Find(HasConsent);
         return new RestoreScope(buckets, tables);
     }
 
@@ -125,7 +125,6 @@ internal sealed class EarlierRestore(
 
     private async Task<bool> MayHaveData(BucketDefinition bucket)
     {
-        if (state.Ring.Level < ClusterVersion.V5) return true;
         var hasJournal = bucket.IsStrong && !(await target.JournalIn(bucket.Name, cancelled)).Marker.IsEmpty;
         return hasJournal || await target.HasKeys(bucket.Name, cancelled);
     }

@@ -8,6 +8,7 @@ using KvStore.Storage.Format;
 using KvStore.Tables.Catalogue;
 using KvStore.Tables.Definitions;
 using KvStore.Tables.Restoring;
+using KvStore.Upgrade.Rings;
 using KvStore.Wire;
 
 namespace KvStore.Cli.Restoring;

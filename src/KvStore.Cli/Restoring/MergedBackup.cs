@@ -9,6 +9,8 @@ using KvStore.Core.Restoring;
 using KvStore.Core.Rows;
 using KvStore.Core.Transactions;
 using KvStore.Tables.Restoring;
+using KvStore.Upgrade.Registers;
+using KvStore.Upgrade.Rings;
 
 namespace KvStore.Cli.Restoring;
 
@@ -80,7 +82,7 @@ internal sealed class MergedBackup(SavedCluster saved, RestoreSelection selectio
         var committed = ReadableCopiesOf(part).SelectMany(copy => copy.Describe(part.Partition).Parts)
             .Where(held => held.Bucket == part.Bucket.Name && held.IsValidIn(part.Bucket)).DistinctBy(held => held.Stamp)
             .Where(held => Commits(part, held.Name, held.Stamp)).ToList();
-        var keys = InStep(copies.Zip(described, StatesOf), (key, held) => merge.Merge(key, held));
+        var keys = SortedCopies.Align(copies.Zip(described, StatesOf)).SelectMany(one => merge.Merge(one.Key, one.Held));
         return (merge, keys.Where(MayRestore));
 
         IEnumerable<(Key Key, SiblingSet Held)> StatesOf(CopyReader copy, PartitionCopy description)
@@ -134,59 +136,34 @@ internal sealed class MergedBackup(SavedCluster saved, RestoreSelection selectio
     private (CopyMerge, IEnumerable<RestoredKey>) ReadStrong(
         BackupPart part, CopyReader[] copies, PartitionCopy[] described, CopyMerge registers)
     {
-        IEnumerable<RestoredKey> Registers(Func<Key, bool> takes) => InStep(
-            copies.Select(copy => copy.Registers(part, selection.Takes)),
-            (key, held) => takes(key) && registers.Merge(key, held) is { } merged ? [merged] : []);
-
         var states = Array.ConvertAll(copies, copy => copy.LogStateOf(part.Partition));
         var merge = new CopyMerge(
-            part.Bucket, PreferenceListOf(part, _ring.CopiesOf(part.Bucket)),
+            part.Bucket, PreferenceListOf(part, _ring.Replicas),
             [.. described.Zip(states, (copy, log) => log?.IsComplete == false
                 ? copy with { Meta = copy.Meta with { IsWhole = false } }
                 : copy)],
             wallMilliseconds);
         // Registers may be on fewer nodes than the log.
-        var whileImporting =
-            _ring.IsMigratingBucket(part.Bucket) && registers.CompletePrimaries < merge.CompletePrimaries
-                ? registers
-                : merge;
-        if (LogOf(part, copies, states) is not var (source, log)) return (whileImporting, Registers(_ => true));
+        var areFewer = OldRings.HasRegisters(_ring, part.Bucket) && registers.CompletePrimaries < merge.CompletePrimaries;
+        var whileImporting = areFewer || !OldRings.HasLogs(_ring) ? registers : merge;
+        if (LogOf(part, copies, states) is not var (source, log))
+            return (whileImporting, RegistersOf(part, copies, described, isImported: _ => false));
         foreach (var reserved in source.Guarded(log.Reservations).Where(one => Commits(part, one.Transaction, one.Stamp)))
             log.Commit(source.Guarded(() => reserved.ResultIn(log.Rows)));
         var rows = source.Guarded(log.Keys(selection.Takes, wallMilliseconds, CountExpired));
-        return log.HasImportedAll
-            ? (merge, rows)
-            : (whileImporting, rows.Concat(Registers(key => !source.Guarded(() => log.HasImported(key)))));
+        var migration = source.Guarded(() => new MigrationProgress(log.Rows, part.Bucket));
+        if (migration.IsDone) return (merge, rows);
+        var remaining = RegistersOf(part, copies, described, key => source.Guarded(() => migration.HasImported(key)));
+        return (whileImporting, rows.Concat(remaining));
     }
 
-    private static IEnumerable<RestoredKey> InStep<T>(
-        IEnumerable<IEnumerable<(Key Key, T Held)>> sorted, Func<Key, T?[], IEnumerable<RestoredKey>> merge)
-        where T : class
+    private IEnumerable<RestoredKey> RegistersOf(
+        BackupPart part, CopyReader[] copies, PartitionCopy[] described, Func<Key, bool> isImported)
     {
-        var cursors = sorted.Select(records => records.GetEnumerator()).ToArray();
-        var (next, held) = (new PriorityQueue<int, Key>(), new T?[cursors.Length]);
-        try
-        {
-            for (var i = 0; i < cursors.Length; i++) Advance(i);
-            while (next.TryPeek(out _, out var key))
-            {
-                Array.Clear(held);
-                while (next.TryPeek(out var i, out var other) && other == key)
-                {
-                    held[i] = cursors[i].Current.Held;
-                    Advance(next.Dequeue());
-                }
-                foreach (var merged in merge(key, held)) yield return merged;
-            }
-        }
-        finally
-        {
-            foreach (var cursor in cursors) cursor.Dispose();
-        }
-
-        void Advance(int i)
-        {
-            if (cursors[i].MoveNext()) next.Enqueue(i, cursors[i].Current.Key);
-        }
+        var floors = copies.Select(copy => copy.RegisterFloorOf(part.Partition));
+        var merge = new RegisterMerge(PreferenceListOf(part, part.Bucket.Quorum.N), [.. described.Zip(floors)]);
+        return SortedCopies.Align(copies.Select(copy => copy.Registers(part)))
+            .Where(one => selection.Takes(one.Key) && !isImported(one.Key))
+            .Select(one => merge.Restore(one.Key, one.Held, wallMilliseconds)).OfType<RestoredKey>();
     }
 }

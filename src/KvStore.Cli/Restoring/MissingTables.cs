@@ -20,19 +20,12 @@ internal sealed class MissingTables(
 {
     private readonly Queue<BackupPart> _unread = new();
 
-    /// <param name="targetRing">The cluster's ring.</param>
     /// <param name="hasConsent">Whether items that clients have deleted may return.</param>
     /// <exception cref="CliException">A table was created again, and has other items.</exception>
-    public async Task<List<string>> Find(Ring targetRing, bool hasConsent)
+    public async Task<List<string>> Find(bool hasConsent)
     {
         if (savedRing.Buckets.Find(TableBucket.Name) is not { } bucket) return [];
         survey.Add(new BackupPart(CatalogueRows.Partition, bucket), cancelled);
-        if (targetRing.Level < ClusterVersion.V5)
-        {
-            // The nodes of release 0.3.0 can only list their tables.
-            var existing = await target.TableNames(targetRing, cancelled);
-            return [.. survey.Tables.Definitions.Select(table => table.Name).Except(existing)];
-        }
         foreach (var partition in savedRing.Partitions.Where(one => one != CatalogueRows.Partition))
             _unread.Enqueue(new BackupPart(partition, bucket));
         var missing = new List<string>();

@@ -4,6 +4,7 @@ using KvStore.Core.Placement;
 using KvStore.Data.Archives;
 using KvStore.Data.Backups;
 using KvStore.Storage;
+using KvStore.Upgrade.Rings;
 using KvStore.Wire;
 
 namespace KvStore.Cli.Restoring;
@@ -38,7 +39,7 @@ internal sealed record PhysicalSurvey(
         if (ring.Level > ClusterVersion.Highest) throw NewerRelease();
         var usable = disks.Where(disk => disk.Damage is null && ring.Contains(disk.Node) && !ring.IsLost(disk.Node))
             .ToDictionary(disk => disk.Node);
-        if (RestoredRing.ProblemOf(ring, usable.Keys.ToHashSet()) is { } problem) throw Unusable(problem + damage);
+        if (ProblemOf(ring, usable.Keys.ToHashSet()) is { } problem) throw Unusable(problem + damage);
 
         // A base does not record which logs were being copied, so the backup's own verdict counts too.
         var coverage = CutCoverage.Of(ring, usable.ToDictionary(disk => disk.Key, disk => disk.Value.State!));
@@ -56,11 +57,16 @@ internal sealed record PhysicalSurvey(
         return new PhysicalSurvey(source, cut, ring, [.. copies], [.. warnings]);
     }
 
+    /// <summary>Returns why nodes cannot start from a ring, as a clause, or null if they can.</summary>
+    public static string? ProblemOf(Ring saved, IReadOnlySet<NodeId> copied) =>
+        OldRings.WhyNotAlone(saved) ?? RestoredRing.ProblemOf(saved, copied);
+
     /// <summary>Returns the plan of a new cluster, given an address for each of <see cref="Members"/>.</summary>
     public PhysicalPlan PlanAt(IEnumerable<string> addresses)
     {
         var cluster = RestoredRing.NewClusterId(BitConverter.ToUInt64(RandomNumberGenerator.GetBytes(sizeof(ulong))));
-        var ring = RestoredRing.Of(Saved, cluster, Members.Select(member => member.Id).Zip(addresses).ToDictionary());
+        var byNode = Members.Select(member => member.Id).Zip(addresses).ToDictionary();
+        var ring = RestoredRing.Of(OldRings.Raise(Saved), cluster, byNode);
         return new PhysicalPlan(Source, Cut.Stamp, WireCodec.EncodeRing(ring), Copies);
     }
 

@@ -1,5 +1,4 @@
 using System.Text.RegularExpressions;
-using KvStore.Core.Placement;
 
 namespace KvStore.Cli.Restoring;
 
@@ -14,7 +13,7 @@ internal static partial class RestoreAdvice
     {
         var nodes = cut.Plan.Nodes;
         if (cut.Stamp == 0 || cut.Plan.Manifest.Doubts.Count > 0 || nodes.Sum(node => node.Bytes) < SlowFromBytes) return null;
-        if (RestoredRing.ProblemOf(cut.Plan.Manifest.Ring, nodes.Select(node => node.Base.Node).ToHashSet()) is not null)
+        if (PhysicalSurvey.ProblemOf(cut.Plan.Manifest.Ring, nodes.Select(node => node.Base.Node).ToHashSet()) is not null)
             return null;
         return "hint: this writes every key again. A new cluster starts much faster from the backup's files: "
             + $"use --write-plan FILE, or {Installation.Kv} up --restore on one machine";

@@ -57,21 +57,16 @@ internal sealed record RestorePlan(
             $"bucket '{bucket.Name}' is a cache, so its keys are left out. --with-caches or --bucket restores them.");
         var limited = buckets.Where(bucket => bucket.HasSizeSettings)
             .Select(bucket => bucket with { Name = selection.TargetOf(bucket.Name) })
-            .ToLookup(bucket => target.Ring.Level >= ClusterVersion.V5
-                && (adoptsLimits || changes.Exists(change => change.Name == bucket.Name)));
+            .ToLookup(bucket => adoptsLimits || changes.Exists(change => change.Name == bucket.Name));
         var unlimited = limited[false].Where(bucket => bucket.MaxBytes > 0 && existing.Find(bucket.Name) is not { MaxBytes: > 0 })
             .Select(bucket => $"bucket '{bucket.Name}' had a limit of {bucket.MaxBytes} bytes, and has none here. "
                 + "Set it afterwards with kv bucket change.");
-        var unordered = limited[true]
-            .Where(bucket => bucket.EvictBy != EvictionOrder.Lru && target.Ring.Level < ClusterVersion.V6)
-            .Select(bucket => $"bucket '{bucket.Name}' loses its order of eviction, which needs cluster version 6. "
-                + "After the upgrade, set it with kv bucket change --evict-by.");
         string[] sites = manifest.Ring.HasSites && !target.Ring.HasSites
             ? ["the backup's cluster had sites, and this one has none, so a write may be in one site only. kv sites sets them."]
             : [];
         var altered = plans.Select(plan => plan.Warning).OfType<string>();
         return new RestorePlan(
-            buckets, changes, from, [.. manifest.Doubts, .. altered, .. caches, .. unlimited, .. unordered, .. sites])
+            buckets, changes, from, [.. manifest.Doubts, .. altered, .. caches, .. unlimited, .. sites])
         {
             Limited = [.. limited[true]],
         };

@@ -171,10 +171,6 @@ internal sealed class RestoreRun(SavedCluster saved, TargetCluster target, Resto
                 ExitCode.Failed,
                 $"the backup has a value of {survey.LargestValue} bytes, and the cluster's limit is {state.MaxValueBytes}; "
                 + "nothing was changed. Restore the other buckets with --bucket NAME.");
-        if (survey.HasArrays && state.Ring.Level < ClusterVersion.V5)
-            throw new CliException(
-                ExitCode.Failed,
-                "the backup has an array, which needs cluster version 5; nothing was changed. Finish the upgrade of all nodes.");
         if (survey.Keys + survey.Tables.Definitions.Count == 0 && !Selection.TakesEveryKey)
             throw new CliException(
                 ExitCode.Absent,
@@ -189,8 +185,6 @@ internal sealed class RestoreRun(SavedCluster saved, TargetCluster target, Resto
         foreach (var bucket in Selection.Buckets.Select(Selection.TargetOf).Where(name => ring.Buckets.Find(name) is not null))
         {
             if (bucket != TableBucket.Name && !Selection.TakesEveryKey) continue;
-            if (ring.Level < ClusterVersion.V5)
-                throw Occupied($"bucket '{bucket}' exists, and cannot be checked before cluster version 5", "finish the upgrade");
             if (bucket == TableBucket.Name)
             {
                 foreach (var name in survey.Tables.Definitions.Select(table => Selection.As ?? table.Name))
@@ -249,8 +243,7 @@ internal sealed class RestoreRun(SavedCluster saved, TargetCluster target, Resto
         {
             if (progress.IsDue) progress.Show($"restoring tables: {written} of {survey.SizeOf(TableBucket.Name).Keys} items");
         }, context.Cancelled);
-        var recordsTables = Selection.IsWhole && ring.Level >= ClusterVersion.V5;
-        var lastCreation = recordsTables ? await survey.Tables.LastCreationIn(target, context.Cancelled) : 0;
+        var lastCreation = Selection.IsWhole ? await survey.Tables.LastCreationIn(target, context.Cancelled) : 0;
         note = note with { TablesUntil = Math.Max(note.TablesUntil, lastCreation) };
         var sender = new BatchSender(backup, target, Selection, request.Replaces);
         if (items.All > 0) sender.Done[TableBucket.Name] = items;
@@ -270,18 +263,15 @@ internal sealed class RestoreRun(SavedCluster saved, TargetCluster target, Resto
         {
             var latest = (await target.Describe(whole: false, context.Cancelled)).Ring;
             var limit = RestorePlan.LimitOf(latest.Buckets.Find(bucket.Name) ?? bucket, bucket.MaxBytes, bucket.WhenFull);
-            if (latest.Level >= ClusterVersion.V6) limit = limit with { EvictBy = bucket.EvictBy };
-            await target.Change(limit, context.Cancelled);
+            await target.Change(limit with { EvictBy = bucket.EvictBy }, context.Cancelled);
         }
         await Save(note with { Next = Manifest.Ring.PartitionCount });
         return sender.Done;
     }
 
-    /// <summary>A client may have begun to write. From cluster version 6 the nodes check this, and pause writes for it.</summary>
+    /// <summary>A client may have begun to write. The nodes check this too, and pause writes for it.</summary>
     private async Task CheckStillUnused(BucketName bucket)
     {
-        var ring = (await target.Describe(whole: false, context.Cancelled)).Ring;
-        if (ring.Level < ClusterVersion.V5) return;
         var journal = await target.JournalIn(bucket, context.Cancelled);
         var hasKeys = await target.HasKeys(bucket, context.Cancelled);
         if (hasKeys || !journal.Marker.IsEmpty)

@@ -79,7 +79,7 @@ internal sealed class TargetChecks(TargetCluster target, TargetState state, Rest
     private async Task<DatabaseSet> VacantDatabases(Ring ring, BucketChange change)
     {
         var isClusterEmpty = Selection.IsWhole && !state.HasKeys;
-        if (isClusterEmpty || ring.Level < ClusterVersion.V5) return DatabaseSet.All;
+        if (isClusterEmpty) return DatabaseSet.All;
         var vacant = default(DatabaseSet);
         foreach (var database in ring.Buckets.UnsettledBy(change))
         {

@@ -95,16 +95,15 @@ internal sealed class TargetCluster : IDisposable
     public async Task<bool> HasKeys(BucketName bucket, CancellationToken cancelled) =>
         (await Occupation("bucket", bucket.Value, cancelled)).Is("occupied");
 
-    /// <summary>From cluster version 5.</summary>
     public async Task<bool> HasTable(string name, CancellationToken cancelled) =>
         await CreationTimeOf(name, cancelled) is not null;
 
-    /// <summary>In Unix milliseconds. Returns null if the table does not exist, and 0 from a node of release 0.4.0.</summary>
+    /// <summary>In Unix milliseconds. Returns null if the table does not exist.</summary>
     public async Task<long?> CreationTimeOf(string table, CancellationToken cancelled)
     {
         var reply = await Occupation("table", table, cancelled);
         if (!reply.Is("occupied")) return null;
-        return reply.TryGetProperty("created_at", out var time) ? time.GetInt64() : 0;
+        return reply.GetProperty("created_at").GetInt64();
     }
 
     /// <summary>Whether a restore has yet to finish a table, which must exist.</summary>

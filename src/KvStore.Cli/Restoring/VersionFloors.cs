@@ -17,8 +17,7 @@ internal static class VersionFloors
     /// <summary>Returns the batches that raise the floor in each partition of the bucket.</summary>
     public static IEnumerable<RestoreBatch> Batches(Ring ring, BucketName name, DateTimeOffset now)
     {
-        if (ring.Level < ClusterVersion.V5 || name.IsReserved || ring.Buckets.Find(name) is not { IsStrong: true } bucket)
-            return [];
+        if (name.IsReserved || ring.Buckets.Find(name) is not { IsStrong: true } bucket) return [];
         return Enumerable.Range(0, int.MaxValue).Select(number => Key.Of($"floor{number}"))
             .DistinctBy(key => ring.PartitionOf(bucket.TokenOf(key)))
             .Take(bucket.Placement == KeyPlacement.Together ? 1 : ring.PartitionCount)

@@ -10,6 +10,7 @@ using KvStore.Data.Backups;
 using KvStore.Node.Restoring;
 using KvStore.Storage;
 using KvStore.Storage.Vfs;
+using KvStore.Upgrade.Rings;
 using KvStore.Wire;
 
 namespace KvStore.Cli.Backups;

@@ -1,15 +1,11 @@
 using FsCheck;
 using FsCheck.Fluent;
 using KvStore.Core.Buckets;
-using KvStore.Core.Calls;
 using KvStore.Core.Causality;
 using KvStore.Core.Identity;
-using KvStore.Core.Paxos;
 using KvStore.Core.Placement;
-using KvStore.Core.Registers;
 using KvStore.Core.Replication;
 using KvStore.Core.Restoring;
-using KvStore.Core.StrongCalls;
 using KvStore.Core.Tests.Causality;
 using static KvStore.Core.Tests.Nodes;
 
@@ -25,7 +21,7 @@ public sealed class CopyMergeSpec
 
     private readonly Dictionary<NodeId, PartitionCopy> _copies = new[] { A, B, C, D }.ToDictionary(
         node => node,
-        node => new PartitionCopy(node, node == D ? ReplicaMeta.StandIn : Primary, RegisterFloor.None, new Lazy<ulong>(5)));
+        node => new PartitionCopy(node, node == D ? ReplicaMeta.StandIn : Primary, new Lazy<ulong>(5)));
 
     private BucketDefinition _bucket = BucketDefinition.Default(3);
     private PreferenceList _preferenceList = Settled();
@@ -86,7 +82,6 @@ public sealed class CopyMergeSpec
         _bucket = _bucket with { CreatedAt = RingEpoch.First.Next() };
         _copies[B] = _copies[B] with { Meta = Primary with { Fence = _bucket.CreatedAt } };
         Assert.Equal(["0201"], Values(Single(A, 1), Single(B, 1)));
-        Assert.Null(Register(Accepted(1), Accepted(1)));
     }
 
     [Fact]
@@ -107,41 +102,10 @@ public sealed class CopyMergeSpec
         Assert.Empty(Values(held));
     }
 
-    [Fact]
-    public void A_strong_key_has_the_value_of_the_highest_accepted_ballot() =>
-        Assert.Equal(7ul, Register(Accepted(3) with { Promised = BallotOf(9) }, Accepted(7), null, Accepted(1))!.Version);
-
-    [Fact]
-    public void Of_a_deleted_or_expired_strong_key_only_the_version_is_left()
-    {
-        Assert.True(
-            Register(Accepted(3), Accepted(4) with { Value = new RegisterValue(null, 4, []) }) is { Version: 4, Values: [] });
-        Assert.True(
-            Register(Accepted(3) with { Value = Accepted(3).Value! with { ExpiresAt = Now } }) is { Version: 4, Values: [] });
-        Assert.Null(Register(Accepted(3), Accepted(4) with { Value = RegisterValue.Blank(4) }));
-    }
-
-    [Fact]
-    public void A_strong_key_is_forgotten_only_when_the_floors_of_most_primaries_say_so()
-    {
-        _copies[B] = _copies[B] with { Floor = new RegisterFloor(BallotOf(5), 5) };
-        Assert.NotNull(Register(Accepted(3), null, null));
-        _copies[C] = _copies[C] with { Floor = _copies[B].Floor };
-        Assert.Null(Register(Accepted(3), null, null));
-        Assert.NotNull(Register(Accepted(6), null, null));
-    }
-
-    private static Ballot BallotOf(ulong round) => new(RingEpoch.First, round, A, 1);
-
-    private static AcceptorState<RegisterValue> Accepted(ulong round) =>
-        new(BallotOf(round), BallotOf(round), new RegisterValue(new byte[1], round, []));
-
     private static SiblingSet Stamped(NodeId node, ulong stamp, long expiresAt) =>
         SiblingSet.Empty.Update(VersionVector.Empty, Value(node, 1).With(default, new HybridTimestamp(stamp), expiresAt));
 
     private string[] Values(params SiblingSet?[] held) =>
         [.. (Merge.Merge(SomeKey.Key, held).SingleOrDefault()?.Values ?? [])
             .Select(value => Convert.ToHexString(value.Bytes.Span))];
-
-    private RestoredKey? Register(params AcceptorState<RegisterValue>?[] held) => Merge.Merge(SomeKey.Key, held);
 }

@@ -1,7 +1,6 @@
 using KvStore.Core.Buckets;
 using KvStore.Core.Calls;
 using KvStore.Core.Causality;
-using KvStore.Core.Registers;
 using KvStore.Core.Restoring;
 using KvStore.Core.Tests.Objects;
 using KvStore.Core.Transactions;
@@ -140,7 +139,7 @@ public sealed class RestoredObjectsSpec
         author.Run(HSet(["a", "b"], "1"));
         saved.Heal();
         var (first, second) = (Prepared(author.Run(HDel(["a"]))), Prepared(author.Run(HSet("c", "2"))));
-        var copy = new PartitionCopy(behind.Holder, behind.Replica.Meta, RegisterFloor.None, new(0UL))
+        var copy = new PartitionCopy(behind.Holder, behind.Replica.Meta, new(0UL))
         {
             Pages = behind,
             ReadCells = (key, cells, type) => cells.On(behind, key).All(type),
@@ -176,7 +175,7 @@ public sealed class RestoredObjectsSpec
         var copies = Array.ConvertAll(
             all,
             primary =>
-                new PartitionCopy(primary.Holder, primary.Replica.Meta, RegisterFloor.None, new(primary.Replica.Seen.Own.Counter))
+                new PartitionCopy(primary.Holder, primary.Replica.Meta, new(primary.Replica.Seen.Own.Counter))
                 {
                     ReadCells = (key, cells, type) => cells.On(primary, key).All(type),
                 });

@@ -3,7 +3,6 @@ using KvStore.Core.PartitionLogs;
 using KvStore.Core.Paxos;
 using KvStore.Core.Placement;
 using KvStore.Core.Registers;
-using KvStore.Core.Restoring;
 using KvStore.Core.Strong;
 using KvStore.Core.StrongCalls;
 using KvStore.Core.Tests.PartitionLogs;
@@ -71,30 +70,6 @@ public sealed class RegisterImportSpec
         Import(default(ImportCursor), page, page);
         var repeated = _rows.Do("k", new RegisterCommand.Put(new byte[] { 3 }), new CallIdentity(request, IsRepeat: true));
         Assert.Equal((3UL, (3, 3UL)), (Assert.IsType<RegisterOutcome.Done>(repeated).Version, _rows.Get("k")));
-    }
-
-    [Fact]
-    public void A_restore_ignores_the_registers_of_imported_keys_even_if_those_were_deleted()
-    {
-        var page = Page(Register("a", 1, 1), Register("b", 1, 1)) with { IsLast = false };
-        Import(default(ImportCursor), page, page);
-        _rows.Disk = _rows.Disk.With([Rows.RowWrite.Delete(_rows.Bucket.Record(LogWorld.KeyOf("a").Key))]);
-        Import(cursor: null, Page(), Page(), LogWorld.KeyOf("d").Key);
-        var log = new LogCopies(LogWorld.Bucket, _rows.Disk, open: null);
-        Assert.Equal([true, true, false, true], "abcd".Select(name => log.HasImported(LogWorld.KeyOf($"{name}").Key)));
-        Assert.Equal(LogWorld.KeyOf("b").Key, Assert.Single(log.Keys(_ => true, _rows.Wall)).Key);
-    }
-
-    [Fact]
-    public void A_restore_takes_the_most_advanced_complete_copy_and_the_open_batch_with_the_highest_ballot()
-    {
-        static LogState At(ulong slot, ulong round = 0) =>
-            new(RingEpoch.None) { Applied = new LogPosition(slot, slot), Accepted = round == 0 ? default : BallotOf(round) };
-
-        Assert.Equal((1, 2), LogCopies.Choose([At(4, round: 9), At(5, round: 2), At(5, round: 3), null]));
-        Assert.Equal((0, -1), LogCopies.Choose([At(5), At(9) with { CopyFrom = [] }]));
-        Assert.Equal((1, -1), LogCopies.Choose([At(5), At(1) with { Since = RingEpoch.First }]));
-        Assert.Equal((-1, -1), LogCopies.Choose([null]));
     }
 
     private static Ballot BallotOf(ulong round) => new(RingEpoch.First, round, Rings.Node(1), 1);

@@ -20,12 +20,6 @@ internal static class RestoredRing
     /// <summary>Returns why nodes cannot start from a ring, as a clause, or null if they can.</summary>
     public static string? ProblemOf(Ring saved, IReadOnlySet<NodeId> copied)
     {
-        if (saved.Level < ClusterVersion.V5) return $"it has cluster version {saved.Level}";
-        if (saved.IsMigrating) return "its strong keys were being migrated";
-
-        // The restored ring needs version 6, and a version must not rise while partitions move.
-        if (saved.Level < ClusterVersion.V6 && saved.IsChanging) return "its ring was changing at cluster version 5";
-
         // The restored nodes could never decide a ring, not even one that removes the others.
         var voters = saved.Members.Count(member => copied.Contains(member.Id) && saved.Voters().Contains(member.Id));
         return voters < saved.Majority ? $"it has only {voters} of {saved.Members.Length} nodes" : null;
@@ -37,7 +31,7 @@ internal static class RestoredRing
     public static Ring Of(Ring saved, ClusterId cluster, IReadOnlyDictionary<NodeId, string> addresses)
     {
         // A member without a copy may have decided the next epoch, and have sent ballots of it. That epoch is skipped.
-        var skipped = RingSteps.Raise(saved, _ => ClusterVersion.V6) ?? saved.Next();
+        var skipped = saved.Next();
         var epoch = skipped.Epoch.Next();
         var members = saved.Members.Select(
             (member, index) => member with { Address = addresses.GetValueOrDefault(member.Id) ?? Unreachable(index) });

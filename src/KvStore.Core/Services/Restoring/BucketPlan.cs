@@ -38,9 +38,7 @@ internal sealed record BucketPlan(ImmutableArray<BucketChange> Changes, string? 
 
         // The bucket of an older backup gets the protection, as it would have in an upgrade.
         var wantsProtection = saved.SplitBrainProtection || savedVersion < ClusterVersion.V7;
-        var protection = saved.IsStrong || ring.Level < ClusterVersion.V6 ? default(bool?) : wantsProtection;
-        if (saved is { IsStrong: false, SplitBrainProtection: true } && protection is null)
-            warning = $"{warning} bucket '{name}' loses its split-brain protection, which needs cluster version 6.".TrimStart();
+        var protection = saved.IsStrong ? default(bool?) : wantsProtection;
         if (found is null)
         {
             var create = new BucketChange.Create(name, saved.Policy, quorum, saved.DefaultTtl);
@@ -49,18 +47,14 @@ internal sealed record BucketPlan(ImmutableArray<BucketChange> Changes, string? 
 
         var alter = new BucketChange.Alter(name, quorum, saved.DefaultTtl) { SplitBrainProtection = protection };
         // Unlike a plain emptying, a change that names the policy is refused if a client has written meanwhile.
-        var guardsPlacement = found.Placement != saved.Placement && ring.Level >= ClusterVersion.V6;
-        if (found.Policy != saved.Policy || guardsPlacement)
+        if (found.Policy != saved.Policy || found.Placement != saved.Placement)
         {
             var renewal = new BucketChange.Empty(name) { Placement = saved.Placement, Policy = saved.Policy };
             return new BucketPlan(saved.IsStrong ? [renewal] : [renewal, alter], warning);
         }
 
-        ImmutableArray<BucketChange> changes = found.Placement == saved.Placement
-            ? []
-            : [new BucketChange.Empty(name) { Placement = saved.Placement }];
         var changesProtection = protection is { } wanted && wanted != found.SplitBrainProtection;
-        if (found.Quorum != quorum || found.DefaultTtl != saved.DefaultTtl || changesProtection) changes = changes.Add(alter);
-        return new BucketPlan(changes, warning);
+        var differs = found.Quorum != quorum || found.DefaultTtl != saved.DefaultTtl || changesProtection;
+        return new BucketPlan(differs ? [alter] : [], warning);
     }
 }

@@ -4,10 +4,7 @@ using KvStore.Core.Causality;
 using KvStore.Core.Cells;
 using KvStore.Core.Identity;
 using KvStore.Core.Objects;
-using KvStore.Core.Paxos;
 using KvStore.Core.Placement;
-using KvStore.Core.Replication;
-using KvStore.Core.StrongCalls;
 
 namespace KvStore.Core.Restoring;
 
@@ -44,6 +41,15 @@ internal sealed class CopyMerge(
         ? MergeAll(key, held)
         : value.IsPast(wallMilliseconds) ? Gone(value.ExpiresAt) : [new RestoredKey(key, [value])];
 
+    /// <summary>Returns a key's whole merged state, with all its cells in memory.</summary>
+    /// <param name="key">The key.</param>
+    /// <param name="held">The key's state in each copy, or null.</param>
+    public SiblingSet StateOf(Key key, SiblingSet?[] held)
+    {
+        var all = MergeSiblings(held);
+        return all.IsPlain ? all : all.With(CellMap.Of(type => [.. CellsOf(key, held, type)]));
+    }
+
     /// <summary>Returns the single value of a key whose state is the same in all copies that count, as it usually is.</summary>
     private RestoredValue? AgreedString(SiblingSet?[] held)
     {
@@ -57,10 +63,9 @@ internal sealed class CopyMerge(
         return agreed is not null && agreed.Siblings[0] is { IsTombstone: false } only ? ValueOf(only) : null;
     }
 
-    private IEnumerable<RestoredKey> MergeAll(Key key, SiblingSet?[] held)
+    private SiblingSet MergeSiblings(SiblingSet?[] held)
     {
         var all = SiblingSet.Empty;
-        _differs = true;
         for (var i = 0; i < held.Length; i++)
         {
             if (held[i] is { } state && IsOfBucket(copies[i])) all = SiblingSet.Sync(all, state.With(CellMap.None));
@@ -71,6 +76,13 @@ internal sealed class CopyMerge(
             if (!all.StateEquals(state) && IsOfBucket(copies[i]) && IsCompletePrimary(copies[i]))
                 all = WithoutForgotten(all, state, copies[i]);
         }
+        return all;
+    }
+
+    private IEnumerable<RestoredKey> MergeAll(Key key, SiblingSet?[] held)
+    {
+        _differs = true;
+        var all = MergeSiblings(held);
         // One cell of each type decides which head is shown, and whether a hash has expired with its last field.
         var firsts = all.IsPlain
             ? CellMap.None
@@ -85,27 +97,6 @@ internal sealed class CopyMerge(
 
         IEnumerable<Cell> Living(ObjectType type) =>
             CellsOf(key, held, type).Where(cell => !cell.ToMember().IsExpiredAt(wallMilliseconds));
-    }
-
-    /// <summary>
-    /// Returns the value of a register that the next Paxos round would find, or null if not even a version remains.
-    /// </summary>
-    /// <param name="key">The key.</param>
-    /// <param name="held">The key's state in each copy, or null.</param>
-    public RestoredKey? Merge(Key key, ReadOnlySpan<AcceptorState<RegisterValue>?> held)
-    {
-        var highest = AcceptorState<RegisterValue>.Empty;
-        foreach (var state in held)
-        {
-            if (state?.Since(bucket.CreatedAt) is { } own && own.Accepted > highest.Accepted) highest = own;
-        }
-        if (highest.Value is not { Version: > 0 } value || IsForgotten(highest.Accepted, held)) return null;
-        if (value.Data is not { } data) return new RestoredKey(key, [], value.Version);
-        var part = PackedMembers.Of(value.Type, data) is { } packed ? new RestoredPart(packed.Members!, Source: 0) : null;
-        var shown = new RestoredValue(part is null ? data : default, value.ExpiresAt);
-        return shown.IsPast(wallMilliseconds)
-            ? new RestoredKey(key, [], value.Version + 1)
-            : new RestoredKey(key, [shown], value.Version) { Part = part };
     }
 
     /// <summary>
@@ -134,19 +125,6 @@ internal sealed class CopyMerge(
     }
 
     /// <summary>
-    /// Whether a majority has reaped the key. One floor proves nothing: its acceptor may have missed this key and reaped others.
-    /// </summary>
-    private bool IsForgotten(Ballot accepted, ReadOnlySpan<AcceptorState<RegisterValue>?> held)
-    {
-        var without = 0;
-        for (var i = 0; i < held.Length; i++)
-        {
-            if (held[i]?.Value is null && copies[i].Floor.Ballot >= accepted && IsCompletePrimary(copies[i])) without++;
-        }
-        return without > preferenceList.Primaries.Length / 2;
-    }
-
-    /// <summary>
     /// Removes the siblings that a primary has seen but does not store. They were superseded, or deleted and reaped.
     /// </summary>
     private static SiblingSet WithoutForgotten(SiblingSet all, SiblingSet held, PartitionCopy primary)
@@ -166,6 +144,5 @@ internal sealed class CopyMerge(
     /// <summary>A replica deletes the keys of an emptied or dropped bucket before it raises its fence.</summary>
     private bool IsOfBucket(PartitionCopy copy) => copy.Meta.Fence >= bucket.CreatedAt;
 
-    private bool IsCompletePrimary(PartitionCopy copy) =>
-        copy.Meta is { Role: ReplicaRole.Primary, IsWhole: true } && preferenceList.Primaries.Contains(copy.Node);
+    private bool IsCompletePrimary(PartitionCopy copy) => copy.IsCompletePrimaryIn(preferenceList);
 }

@@ -15,7 +15,6 @@ internal sealed class LogCopies
 {
     private readonly BucketRows _bucket;
     private readonly RowDraft _rows;
-    private readonly ImportCursor _imported;
     private readonly Dictionary<Key, ReservedValue> _committed = [];
 
     /// <param name="bucket">The bucket.</param>
@@ -25,14 +24,10 @@ internal sealed class LogCopies
     {
         (_bucket, _rows) = (new BucketRows(bucket), new RowDraft(rows));
         foreach (var write in open?.Writes ?? []) _rows.Apply(write);
-        _imported = ImportCursor.Of(_rows, _bucket);
     }
 
     /// <summary>The partition's rows, after the open batch.</summary>
     public IRowReader Rows => _rows;
-
-    /// <summary>Whether the bucket's registers are obsolete in all copies.</summary>
-    public bool HasImportedAll => _imported.IsDone;
 
     /// <summary>
     /// Returns the index of the copy whose rows count, and of the one whose open batch follows them, or -1 for none. An
@@ -48,11 +43,6 @@ internal sealed class LogCopies
             .MaxBy(log => log.State.Accepted);
         return (best.Index, open.State.Accepted.IsNone ? -1 : open.Index);
     }
-
-    /// <summary>
-    /// Whether the key's register is obsolete, because the key has been imported. It may have been deleted since.
-    /// </summary>
-    public bool HasImported(Key key) => _imported.Covers(key) || _rows.TryGet(_bucket.Record(key), out _);
 
     public List<StrongReservation> Reservations() => StrongReservation.In(_rows)
         .FindAll(held => held.Key.Bucket == _bucket.Bucket.Name && held.BucketEpoch == _bucket.Bucket.CreatedAt);

@@ -2,7 +2,7 @@ using KvStore.Core.Causality;
 using KvStore.Core.Cells;
 using KvStore.Core.Identity;
 using KvStore.Core.Objects;
-using KvStore.Core.Registers;
+using KvStore.Core.Placement;
 using KvStore.Core.Replication;
 using KvStore.Core.Transactions;
 
@@ -11,10 +11,9 @@ namespace KvStore.Core.Restoring;
 /// <summary>The metadata of one partition in one node's backup copy.</summary>
 /// <param name="Node">The node that was copied.</param>
 /// <param name="Meta">The replica's metadata.</param>
-/// <param name="Floor">The acceptor's floor.</param>
 /// <param name="LastMinted">The highest counter of the replica's own incarnation in its states. A log stores dots in order, so
 /// the copy has seen all dots up to it. It is lazy because it is rarely needed.</param>
-internal sealed record PartitionCopy(NodeId Node, ReplicaMeta Meta, RegisterFloor Floor, Lazy<ulong> LastMinted)
+internal sealed record PartitionCopy(NodeId Node, ReplicaMeta Meta, Lazy<ulong> LastMinted)
 {
     /// <summary>Enumerates the cells of an object in this copy, which may be stored in pages.</summary>
     public Func<BucketKey, CellMap, ObjectType, IEnumerable<Cell>> ReadCells
@@ -27,6 +26,9 @@ internal sealed record PartitionCopy(NodeId Node, ReplicaMeta Meta, RegisterFloo
 
     /// <summary>Its reservations, of all buckets. It has not seen their dots, or their results would count as reaped.</summary>
     public IReadOnlyList<PreparedPart> Parts { get; init; } = [];
+
+    /// <summary>Whether it has all of the partition's data, and serves its reads.</summary>
+    public bool IsCompletePrimaryIn(PreferenceList list) => Meta.IsCompletePrimary && list.Primaries.Contains(Node);
 
     public VersionVector Seen() => Parts.Aggregate(
         Meta.Tenure is { } own ? Meta.Watermarks.With(new Dot(own, LastMinted.Value)) : Meta.Watermarks,

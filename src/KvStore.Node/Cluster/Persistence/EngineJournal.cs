@@ -3,6 +3,7 @@ using System.Collections.Immutable;
 using Akka.Actor;
 using Akka.Persistence;
 using Akka.Persistence.Journal;
+using KvStore.Data;
 using KvStore.Node.Disk;
 using KvStore.Storage;
 

@@ -1,6 +1,7 @@
 using Akka.Actor;
 using Akka.Persistence;
 using Akka.Persistence.Snapshot;
+using KvStore.Data;
 using KvStore.Node.Disk;
 using KvStore.Storage;
 

@@ -2,7 +2,6 @@ using KvStore.Data;
 using KvStore.Data.Archives;
 using KvStore.Data.Backups;
 using KvStore.Node.Membership;
-using KvStore.Node.Persistence;
 using KvStore.Storage;
 using KvStore.Storage.Format;
 using KvStore.Storage.Vfs;

@@ -15,6 +15,7 @@ using KvStore.Node.Memory;
 using KvStore.Node.Settings;
 using KvStore.Storage;
 using KvStore.Storage.Iterators;
+using KvStore.Upgrade;
 
 namespace KvStore.Node.Disk;
 
@@ -168,7 +169,9 @@ public sealed class NodeDisk : IExtension
             OnDamage = Damage.WakeHealer,
             OnDiscardedTail = OnDiscardedTail,
         };
-        _data = DataSet.Open(settings.Storage.Directory, options, settings.Id, startup.FreshId, FreshBits(startup), mayBeEmpty);
+        _data = DataSet.Open(
+            settings.Storage.Directory, options, settings.Id, startup.FreshId, FreshBits(startup), mayBeEmpty,
+            engine => ConvertOldData(settings, engine));
         var store = _data.Store;
         Pace.CompressedShare = () => store.CompressedShare;
         // If stamps followed a step of the wall clock, the sides of a network partition would have no stamp for the same time.
@@ -322,6 +325,12 @@ public sealed class NodeDisk : IExtension
         _gauges?.Dispose();
         Interlocked.Exchange(ref _checkpoints, null)?.Dispose();
         _data?.Dispose();
+    }
+
+    private void ConvertOldData(NodeSettings settings, LsmStore store)
+    {
+        if (NodeConversion.Run(settings.Storage.Directory, store, settings.Id, _system.Scheduler.Now) is { } version)
+            _system.Log.Info("The data was converted from cluster version {Version}", version);
     }
 
     private void OnDiscardedTail(string place)

@@ -1,7 +1,7 @@
 using System.Buffers.Binary;
 using KvStore.Storage;
 
-namespace KvStore.Node.Persistence;
+namespace KvStore.Data;
 
 /// <summary>
 /// Reads the records of the node's journal. A scan also fails on damaged blocks of neighboring keys, which must not keep a node

@@ -1,8 +1,7 @@
 using System.Buffers.Binary;
 using System.Text;
-using KvStore.Data;
 
-namespace KvStore.Node.Persistence;
+namespace KvStore.Data;
 
 /// <summary>
 /// The keys of the journal and the snapshots in a node's engine. They all start with <see cref="DataKeys.Journal"/>, so they are

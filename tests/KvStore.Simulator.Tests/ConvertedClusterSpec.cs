@@ -18,10 +18,10 @@ using KvStore.Wire;
 namespace KvStore.Simulator.Tests;
 
 /// <summary>
-/// The cluster of release 0.3.0 (tests/Releases) is at cluster version 4, where current nodes serve no requests. They must still
-/// bring it to a version that they serve, with its keys, tables, journal and open transactions.
+/// The converted cluster of release 0.3.0 (tests/Releases) changes its ring and recovers from a disaster like any other, with its
+/// keys, tables, journal and open transactions.
 /// </summary>
-public sealed class Version4ClusterSpec : IDisposable
+public sealed class ConvertedClusterSpec : IDisposable
 {
     private static readonly TimeSpan Budget = TimeSpan.FromSeconds(5);
 
@@ -29,19 +29,16 @@ public sealed class Version4ClusterSpec : IDisposable
     private ulong _requests;
 
     [Fact]
-    public void A_cluster_that_stopped_in_a_ring_change_finishes_it_rises_and_serves_all_its_data() => _world.Run(async () =>
+    public void A_converted_cluster_gives_all_its_data_to_a_new_node() => _world.Run(async () =>
     {
-        var members = StoredNodes.Load(_world, StoredCluster.Third);
-        var first = (await Task.WhenAll(members.Select(member => member.Start(ClusterVersion.V4))))[0];
+        var directories = StoredDirectories.Of(StoredCluster.Third);
+        directories.Convert();
+        var members = StoredNodes.Load(_world, directories);
         members.Add(StoredNodes.NewMember(_world));
-        _ = members[^1].Start(ClusterVersion.V4);
+        var starts = members.ConvertAll(member => member.Start());
+        var first = await starts[0];
         await CommitJoin(first);
-        await Until(() => first.Ring.Phases.Contains(MovePhase.Done) && first.Ring.Phases.Contains(MovePhase.WriteBothReadOld));
-        foreach (var member in members) member.Kill();
-
-        var nodes = await Task.WhenAll(members.Select(member => member.Start()));
-        Assert.True(nodes[0].Ring is { IsChanging: true, Level: ClusterVersion.V4 });
-        Assert.NotNull(nodes[0].WhyNotServing);
+        var nodes = await Task.WhenAll(starts);
         await Until(() => nodes.All(node => node.Ring is { IsChanging: false, Level: ClusterVersion.Highest }));
 
         // Without a founder, most partitions need the copy on the new node for their quorums.
@@ -53,9 +50,11 @@ public sealed class Version4ClusterSpec : IDisposable
     });
 
     [Fact]
-    public void A_recovery_that_accepts_the_risk_raises_the_version_and_keeps_the_survivors_data() => _world.Run(async () =>
+    public void The_only_survivor_is_converted_and_recovered_with_its_data() => _world.Run(async () =>
     {
-        var survivor = await StoredNodes.Load(_world, StoredCluster.Third)[0].Start();
+        var directories = StoredDirectories.Of(StoredCluster.Third);
+        directories.Convert(acceptsRisk: true, "/1");
+        var survivor = await StoredNodes.Load(_world, directories)[0].Start();
         var ring = survivor.Ring;
         var self = survivor.Settings.Id;
         var lost = ring.Members.Select(member => member.Id).Where(node => node != self).ToHashSet();
@@ -65,7 +64,6 @@ public sealed class Version4ClusterSpec : IDisposable
         survivor.RingOwner.Tell(new NodeProtocol.RingLogEnvelope(self, new RingLogMessage.Learned(recovered)));
         await _world.Delay(TimeSpan.FromSeconds(10));
 
-        Assert.Equal((ClusterVersion.V4, ClusterVersion.V5), (ring.Level, recovered.Level));
         Assert.Equal(["round:2"], await Run(survivor, "locks", "GET", "string"));
         var things = new TableRequests(survivor.OpenTables(waitsForIndexes: false));
         await things.Put(TableRequests.Key("new"));
