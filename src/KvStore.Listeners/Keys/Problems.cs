@@ -79,7 +79,9 @@ internal static class Problems
     {
         null => new Problem("TRYAGAIN", $"{NoAnswer}; the keys were not listed"),
         ClientProtocol.KeysListed => new Problem(
-            "TRYAGAIN", "too few replicas of some partitions can list their keys; nothing was listed, try again"),
+            "TRYAGAIN",
+            "too few replicas of some partitions can list their keys, or a transaction has not finished; nothing was listed, "
+            + "try again"),
         _ => Common(answer),
     };
 

@@ -4,6 +4,7 @@ using KvStore.Core.Rows;
 using KvStore.Tables.Errors;
 using KvStore.Tables.Partitions;
 using KvStore.Tables.Requests;
+using KvStore.Tables.Transactions;
 using KvStore.Tables.Values;
 
 namespace KvStore.Tables.Calls;
@@ -11,6 +12,8 @@ namespace KvStore.Tables.Calls;
 /// <summary>
 /// Reads one partition's part of a Query or Scan, from one snapshot. The reply is a <see cref="Page"/>, also if the partition is
 /// not enrolled, because entries of a global index may arrive before the schema.
+/// <para>A consistent read first waits for the intents that it finds in its range, because their transactions may have committed.
+/// It does not wait for later ones, so they cannot starve it.</para>
 /// </summary>
 /// <param name="Table">The table's id.</param>
 /// <param name="Index">The index's id, or 0 for the items.</param>
@@ -24,9 +27,15 @@ internal sealed record ReadPage(ulong Table, uint Index, RowRange Range, PageSel
 
     public override bool IsRead => true;
 
-    public override bool Scans => true;
+    public override bool Scans => !IsWaiting;
 
-    public override Evaluation Evaluation => Detached(IsConsistent);
+    /// <summary>It waits in batches, where it can start the recovery of old locks.</summary>
+    public override Evaluation Evaluation => IsWaiting ? Evaluation.InBatch : Detached(IsConsistent);
+
+    /// <summary>The transactions for which it waits. Null until it has found some, and empty once they have ended.</summary>
+    private IReadOnlyList<TransactionId>? Awaited { get; init; }
+
+    private bool IsWaiting => Awaited is { Count: > 0 };
 
     public static ReadPage ReadFields(ref FieldReader reader) => new(
         reader.Number(), (uint)reader.Count(uint.MaxValue), new RowRange(reader.Bytes().ToArray(), reader.Bytes().ToArray()),
@@ -37,8 +46,15 @@ internal sealed record ReadPage(ulong Table, uint Index, RowRange Range, PageSel
 
     protected override LogResult Run(TableBatch tables, in CallIdentity call)
     {
-        var (fragment, prefix, page) = (tables.FragmentOf(Table), tables.Keys.Index(Table, Index), new PageBuilder(Selection));
+        var fragment = tables.FragmentOf(Table);
+        if (IsWaiting) return Wait(fragment);
         if (fragment.Schema?.HasDeleted(Index) == true) return Reply(CallOutcome.Outdated);
+        var mayHaveToWait = IsConsistent && Awaited is null && fragment is { Schema: not null, State.Prepared.Count: > 0 };
+        if (mayHaveToWait && Intents.Changing(fragment, MayRead) is [_, ..] awaited)
+            return LogResult.Parked(this with { Awaited = awaited });
+
+        var prefix = tables.Keys.Index(Table, Index);
+        var page = new PageBuilder(Selection);
         foreach (var row in tables.Rows.Scan(new RowRange([.. prefix, .. Range.Begin], [.. prefix, .. Range.End]), IsDescending))
         {
             var entry = Item.FromStored(row.Value);
@@ -69,6 +85,22 @@ internal sealed record ReadPage(ulong Table, uint Index, RowRange Range, PageSel
         Selection.Write(fields);
         fields.Flag(IsDescending);
         fields.Flag(IsConsistent);
+    }
+
+    private LogResult Wait(Fragment fragment)
+    {
+        if (!Awaited!.Any(transaction => Intents.IsPrepared(fragment, transaction)))
+            return LogResult.Done(new LogAnswer.ReadAdmitted { Continuation = this with { Awaited = [] } });
+        Intents.Recover(fragment);
+        return LogResult.Parked(this);
+    }
+
+    /// <summary>Whether the item at a position can be in the page. Its entry in a local index shares only its token.</summary>
+    private bool MayRead(byte[] position)
+    {
+        if (Index == 0) return Range.Contains(position);
+        var token = Positions.TokenIn(position).Value;
+        return token >= Positions.TokenIn(Range.Begin).Value && token <= Positions.TokenIn(Range.End).Value;
     }
 
     private Item ItemOf(Fragment fragment, Item entry) =>

@@ -44,6 +44,19 @@ internal static class Intents
         return holder;
     }
 
+    /// <summary>Returns the transactions that have an intent at any of some positions.</summary>
+    public static List<TransactionId> Changing(Fragment fragment, Func<byte[], bool> isIncluded)
+    {
+        return [.. fragment.State.Prepared.Where(part => part.Locks.Exists(held => Changes(part, held.Action)))
+            .Select(part => part.Transaction)];
+
+        bool Changes(FragmentLocks part, int action) =>
+            fragment.Tables.Rows.TryGet(KeyOf(fragment, part.Transaction, action), out var row)
+            && isIncluded(Intent.Decode(row).Position);
+    }
+
+    public static bool IsPrepared(Fragment fragment, TransactionId transaction) => Find(fragment, transaction) is not null;
+
     public static void Prepare(Fragment fragment, FragmentLocks part, List<EvaluatedAction> actions)
     {
         Invariant.Check(fragment.Schema is not null, "only an enrolled fragment has locks");
@@ -75,7 +88,7 @@ internal static class Intents
             fragment.Replace(position, fragment.Find(position), item, committing: part);
         }
         part.Locks.RemoveAll(held => held.Action == action);
-        if (part.Locks.Count == 0) fragment.State.Prepared.Remove(part);
+        if (part.Locks.Count == 0) Remove(fragment, part);
     }
 
     /// <summary>Discards the actions that have not been committed.</summary>
@@ -83,7 +96,7 @@ internal static class Intents
     {
         if (Find(fragment, transaction) is not { } part) return;
         foreach (var (action, _) in part.Locks) fragment.Tables.Rows.Delete(KeyOf(fragment, transaction, action));
-        fragment.State.Prepared.Remove(part);
+        Remove(fragment, part);
     }
 
     /// <summary>Reports a decision on a transaction of which a rewind may have lost the commit or the intents.</summary>
@@ -120,6 +133,12 @@ internal static class Intents
                 batch.Outbox.Add(part.Decider, new AskDecision(fragment.Table, part.Transaction, batch.Partition));
             }
         }
+    }
+
+    private static void Remove(Fragment fragment, FragmentLocks part)
+    {
+        fragment.State.Prepared.Remove(part);
+        fragment.Tables.Batch.HasUnlockedItems = true;
     }
 
     /// <summary>Uncontended locks wait for a regular sweep, because an earlier one would cost more than the prepare.</summary>

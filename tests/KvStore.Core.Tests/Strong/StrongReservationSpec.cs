@@ -22,7 +22,9 @@ public sealed class StrongReservationSpec
     public void A_commit_applies_its_result_once_and_leaves_no_row()
     {
         var prepared = _rows.Run(Part(1, Increment("a")));
-        Assert.Equal(0, _rows.Count());
+        Assert.IsType<LogAnswer.KeyReserved>(_rows.Run(new CountStrongKeys(LogWorld.Bucket.Name)).Answer);
+        var estimate = _rows.Ask(new CountStrongKeys(LogWorld.Bucket.Name, WithRows: true));
+        Assert.Equal(0, CountStrongKeys.ReadReply(estimate).Totals.Keys);
         _rows.Run(Finish(1, prepared));
         _rows.Run(Increment("a"));
         _rows.Run(Finish(1, prepared));

@@ -17,7 +17,7 @@ namespace KvStore.Node.Tests.Tables;
 
 /// <summary>
 /// The partitions of a cluster without replication, on one thread and in virtual time. Each call is one batch. Outboxes are
-/// delivered and sweeps run only when a test says so, except for the deliveries that a reply waits for.
+/// delivered and sweeps run only when a test says so, except for the deliveries that a reply or a parked read waits for.
 /// </summary>
 internal sealed class MemoryTables : ITableSender
 {
@@ -82,7 +82,7 @@ internal sealed class MemoryTables : ITableSender
         Calls++;
         BeforeCall?.Invoke(call);
         var identity = new CallIdentity(new RequestId(1, ++_requests), Settled: _requests - 1);
-        var result = Run(partition, call, identity);
+        var result = WaitIfParked(partition, Run(partition, call, identity), deadline);
         if (result.Version > 0 && BeforeRepeat is { } before)
         {
             before();
@@ -206,6 +206,18 @@ internal sealed class MemoryTables : ITableSender
         ring = new Ring(ring.Cluster, ring.Epoch, ring.Replicas, ring.Members, ring.Owners) { Level = ClusterVersion.V4 };
         Assert.Null(RingSteps.ChangeBucket(ring, TableBucket.CreationIn(ring.Buckets), out var next));
         return next!;
+    }
+
+    private LogResult WaitIfParked(PartitionId partition, LogResult result, TimeSpan deadline)
+    {
+        while (result.Answer is LogAnswer.Unfinished { Continuation: { } next })
+        {
+            DeliverAll();
+            Now += TimeSpan.FromMilliseconds(250);
+            if (Now >= deadline) throw TableFailures.TimedOut();
+            result = InBatch(partition, batch => next.Run(batch, default));
+        }
+        return result;
     }
 
     private T InBatch<T>(PartitionId partition, Func<BatchContext, T> function)

@@ -40,6 +40,9 @@ internal sealed class BatchContext(RowDraft rows, in LogView view, LogAgenda age
     /// </summary>
     public bool ClosesSlot { get; set; }
 
+    /// <summary>Whether the batch has ended a lock of a table's item, for which parked calls may wait.</summary>
+    public bool HasUnlockedItems { get; set; }
+
     /// <summary>The strong keys that the batch has read. A key that many calls change is decoded and encoded once.</summary>
     public StrongKeySet Keys => _keys ??= new StrongKeySet(this);
 

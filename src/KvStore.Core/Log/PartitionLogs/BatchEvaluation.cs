@@ -66,6 +66,9 @@ internal sealed class BatchEvaluation
     /// <inheritdoc cref="BatchContext.Warnings"/>
     public List<string>? Warnings { get; private set; }
 
+    /// <inheritdoc cref="BatchContext.HasUnlockedItems"/>
+    public bool HasUnlockedItems { get; private set; }
+
     /// <summary>The batch to propose; null if nothing has changed.</summary>
     public LogBatch? Batch { get; private set; }
 
@@ -102,6 +105,7 @@ internal sealed class BatchEvaluation
         }
         context.Flush();
         Warnings = context.Warnings;
+        HasUnlockedItems = context.HasUnlockedItems;
         if (IsReadOnly)
         {
             if (context.Rows.IsEmpty && !context.ClosesSlot) return;

@@ -97,6 +97,7 @@ internal sealed class CallQueue(LogOutput output)
         {
             var (call, result) = (_running[i], results[i]);
             if (call.IsAnswered) continue;
+            call.ContinueAfter(result);
             if (result.Answer is LogAnswer.KeyReserved) _parked.Add(call);
             else output.Reply(call, result.Status == RequestResult.NotDone ? call.Failure(result.Failure) : result);
         }
@@ -157,7 +158,8 @@ internal sealed class CallQueue(LogOutput output)
         _waiting.RemoveAll(call => call.IsAnswered);
     }
 
-    private void Unpark()
+    /// <summary>Puts the parked calls at the front of the queue.</summary>
+    public void Unpark()
     {
         var calls = _parked.TakeAll();
         foreach (var call in calls)

@@ -9,7 +9,7 @@ namespace KvStore.Core.PartitionLogs;
 /// <param name="deadline">The time at which it is answered regardless of progress, on the node's monotonic clock.</param>
 internal sealed class LogCall(IRowFunction function, TimeSpan deadline)
 {
-    public IRowFunction Function => function;
+    public IRowFunction Function { get; private set; } = function;
 
     public TimeSpan Deadline => deadline;
 
@@ -27,7 +27,13 @@ internal sealed class LogCall(IRowFunction function, TimeSpan deadline)
     internal bool HasWaited { get; set; }
 
     public LogResult Failure(CommandFailure reason) =>
-        new(Identity.MayHaveRun && !function.IsRead ? RequestResult.Unknown : RequestResult.NotDone, reason, Answer: null);
+        new(Identity.MayHaveRun && !Function.IsRead ? RequestResult.Unknown : RequestResult.NotDone, reason, Answer: null);
+
+    /// <summary>Takes the continuation of a result. One from a batch that is neither chosen nor confirmed may be stale.</summary>
+    internal void ContinueAfter(in LogResult result)
+    {
+        if (result.Answer is LogAnswer.Unfinished { Continuation: { } next }) Function = next;
+    }
 }
 
 /// <summary>Where a call comes from, which decides whether it may be relayed.</summary>
@@ -77,6 +83,9 @@ internal readonly record struct LogResult(RequestResult Status, CommandFailure F
     public static LogResult NotDone(CommandFailure reason) => new(RequestResult.NotDone, reason, Answer: null);
 
     public static LogResult OfReply(ReadOnlyMemory<byte> bytes) => Done(new LogAnswer.Encoded(bytes));
+
+    /// <summary>Parks the call. It then runs <paramref name="continuation"/>, which remembers what it waits for.</summary>
+    public static LogResult Parked(IRowFunction continuation) => Done(new LogAnswer.KeyReserved { Continuation = continuation });
 
     /// <summary>Returns the reply of a call that is known to have an encoded one.</summary>
     public ReadOnlyMemory<byte> EncodedReply() =>

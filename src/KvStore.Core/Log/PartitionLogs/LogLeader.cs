@@ -459,6 +459,7 @@ internal sealed class LogLeader(
             if (_evaluation.Warnings is { } warnings) output.Effects.Add(new LogEffect.Warn(warnings));
             outbox.OnBatch(_evaluation, now);
             held.OnBatch(_evaluation.Batch, Calls, now);
+            if (_evaluation.HasUnlockedItems) Calls.Unpark();
         }
         _stage = Stage.Ready;
         _round = null;

@@ -179,7 +179,12 @@ internal sealed class PartitionLog
     }
 
     /// <summary>A read that has failed is also reported to <see cref="OnUnreadable"/>.</summary>
-    public void OnRead(DetachedRead read, bool isDone) => _reads.End(read, isDone);
+    public void OnRead(DetachedRead read, bool isDone)
+    {
+        if (_reads.End(read, isDone) is not { } waiting) return;
+        _leader.Calls.Add(waiting);
+        _isStepDue = true;
+    }
 
     /// <summary>Rows could not be read: for an evaluation, or for any other purpose if it is null.</summary>
     public void OnUnreadable(BatchEvaluation? evaluation, RowsProblem problem, in LogView view)

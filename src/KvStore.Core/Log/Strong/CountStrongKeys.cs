@@ -14,7 +14,7 @@ namespace KvStore.Core.Strong;
 /// reply also names the strong databases that have no keys there, which saves counting each of them.
 /// </summary>
 /// <param name="Bucket">The bucket.</param>
-/// <param name="WithRows">Whether to count its items, events and snapshots too.</param>
+/// <param name="WithRows">Whether to count its items, events and snapshots too. Such a count waits for no transaction.</param>
 internal sealed record CountStrongKeys(BucketName Bucket, bool WithRows = false) : RowRequest
 {
     public override bool IsRead => true;
@@ -22,6 +22,9 @@ internal sealed record CountStrongKeys(BucketName Bucket, bool WithRows = false)
     public override bool Scans => WithRows;
 
     public override Evaluation Evaluation => WithRows ? Evaluation.AfterBatch : Evaluation.InBatch;
+
+    /// <summary>The stamps of the reservations for which it is parked; null until then.</summary>
+    private IReadOnlySet<ulong>? Awaited { get; init; }
 
     public static (KeyTotals Totals, DatabaseSet Vacant, RowCounts Rows) ReadReply(ReadOnlyMemory<byte> reply)
     {
@@ -39,6 +42,8 @@ internal sealed record CountStrongKeys(BucketName Bucket, bool WithRows = false)
         // The transaction may have been acknowledged, and its keys would be missed.
         if (!batch.Ring.Paused.IsEmpty && batch.Keys.Reservations.HasAnyInPausedBucket)
             return LogResult.NotDone(CommandFailure.Contention);
+        if (!WithRows && ReservationIndex.AwaitedByListing(batch, Bucket, Awaited) is { } awaited)
+            return LogResult.Parked(this with { Awaited = awaited });
         var totals = StrongTotals.Of(batch.Rows, bucket.Rows);
         if (totals.Expiring > 0)
         {

@@ -22,6 +22,9 @@ internal sealed record ListStrongKeys(BucketName Bucket, ScanPosition From, int 
 
     public override bool Scans => true;
 
+    /// <summary>The stamps of the reservations for which it is parked; null until then.</summary>
+    private IReadOnlySet<ulong>? Awaited { get; init; }
+
     public static ListStrongKeys Read(ref FieldReader reader) => new(
         reader.Bucket(), new ScanPosition((ulong)reader.Count((long)ScanPosition.MaxValue)), (int)reader.Count(int.MaxValue),
         reader.Flag() ? (ObjectType)reader.Count((int)ObjectTypes.Last) : null);
@@ -36,6 +39,9 @@ internal sealed record ListStrongKeys(BucketName Bucket, ScanPosition From, int 
 
     public override LogResult Run(BatchContext batch, in CallIdentity call)
     {
+        // A client may have seen another part of the transaction, and would miss the keys that it creates here.
+        if (ReservationIndex.AwaitedByListing(batch, Bucket, Awaited) is { } awaited)
+            return LogResult.Parked(this with { Awaited = awaited });
         batch.Flush();
         if (batch.Keys.In(Bucket) is not { } bucket) return LogResult.NotDone(CommandFailure.StaleRing);
         if (bucket.Imported is { IsDone: false } cursor)

@@ -42,6 +42,24 @@ internal sealed class ReservationIndex
     public bool IsAwaited(BucketName bucket, Key key) => _awaited.Contains(new BucketKey(bucket, key));
 
     /// <summary>
+    /// Returns the stamps of the reservations that a listing or a count must wait for, or null if there are none. It needs only
+    /// those that it has found at first, so later transactions cannot starve it.
+    /// </summary>
+    /// <param name="batch">The batch.</param>
+    /// <param name="bucket">The bucket that is listed.</param>
+    /// <param name="earlier">The previous result for the same call; null at first.</param>
+    public static IReadOnlySet<ulong>? AwaitedByListing(BatchContext batch, BucketName bucket, IReadOnlySet<ulong>? earlier)
+    {
+        if (!batch.Agenda.HasReservations) return null;
+        var stamps = batch.Keys.Reservations._all
+            .Where(held => held.HasResult && held.Key.Bucket == bucket && held.IsValidIn(batch.Ring))
+            .Select(held => held.Stamp)
+            .Where(stamp => earlier is null || earlier.Contains(stamp))
+            .ToHashSet();
+        return stamps.Count > 0 ? stamps : null;
+    }
+
+    /// <summary>
     /// Returns the result of a call that must wait. Later parts leave all its keys alone, or it might never find them all free.
     /// </summary>
     public LogResult Await(BucketName bucket, IReadOnlyList<Key> keys)

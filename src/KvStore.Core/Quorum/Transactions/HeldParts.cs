@@ -39,6 +39,8 @@ internal sealed class HeldParts
     /// <summary>Whether a part that reserves the key has yet to reach the disk.</summary>
     public bool IsPreparing(BucketKey key) => EntriesOf(key).Any(static entry => !entry.IsStored);
 
+    public bool Holds(PreparedPart part) => Find(_entries.GetValueOrDefault(part.Name.Id), part.Version.Dot) is not null;
+
     public bool IsStored(PreparedPart part) =>
         Find(_entries.GetValueOrDefault(part.Name.Id), part.Version.Dot) is { IsStored: true };
 

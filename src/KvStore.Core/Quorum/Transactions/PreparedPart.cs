@@ -50,6 +50,8 @@ internal sealed class PreparedPart
 
     public ulong Stamp => StampOf(Version.Dot);
 
+    public bool ChangesAnyKey => Array.Exists(_results, static result => !result.IsEmpty);
+
     public static ulong StampOf(Dot ofRecord) => Mix64.Fold(0, ofRecord);
 
     /// <summary>Returns the value of a record. The result of an unchanged key is <see cref="SiblingSet.Empty"/>.</summary>

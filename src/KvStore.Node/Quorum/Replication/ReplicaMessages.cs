@@ -76,6 +76,9 @@ internal static class ReplicaMessages
         public static readonly ShardClosed Instance = new();
     }
 
+    /// <summary>A listing or a count that has waited for prepared parts, and does not wait again.</summary>
+    public sealed record ResumeListing(ReplicaProtocol.IReplicaRequest Request) : ILocalMessage;
+
     /// <summary>A request for the cells of a large object, which no longer waits for a store.</summary>
     public sealed record ServeCells(ReplicaProtocol.AskCells Ask) : ILocalMessage;
 

@@ -140,7 +140,7 @@ internal sealed class ReplicaRequests(ReplicaContext context, ReplicaComponents 
     }
 
     /// <summary>Lists keys if this replica is a complete primary. A reader does the scan and replies.</summary>
-    public void OnList(ReplicaProtocol.ListReplica m, Requester from)
+    public void OnList(ReplicaProtocol.ListReplica m, Requester from, bool hasWaited = false)
     {
         var isAdmitted = gate.Admit(m, from);
         if (!isAdmitted) return;
@@ -152,13 +152,18 @@ internal sealed class ReplicaRequests(ReplicaContext context, ReplicaComponents 
             var reserved = parts.Reservations.KeysIn(m.Bucket);
             parts.Disk.Send(new StoredListing(parts.Disk.Owner, context.Self, m, reserved, from.ReplyTo));
         }
-        else parts.Indexes.List(m, bucket, parts.Driver.Size, Now.WallMilliseconds, from.ReplyTo);
+        else
+        {
+            // A client may have seen another part of a transaction, and would miss the keys that it creates here.
+            var isDelayed = !hasWaited && parts.Reservations.TryDelay(m, m.Bucket, from.ReplyTo);
+            if (!isDelayed) parts.Indexes.List(m, bucket, parts.Driver.Size, Now.WallMilliseconds, from.ReplyTo);
+        }
     }
 
     /// <summary>
     /// Counts keys if this replica is a complete primary. Only a node that serves from registers asks for strong keys.
     /// </summary>
-    public void OnCount(ReplicaProtocol.CountReplica m, Requester from)
+    public void OnCount(ReplicaProtocol.CountReplica m, Requester from, bool hasWaited = false)
     {
         var isAdmitted = gate.Admit(m, from);
         if (!isAdmitted) return;
@@ -168,7 +173,11 @@ internal sealed class ReplicaRequests(ReplicaContext context, ReplicaComponents 
         else if (!session.Applied.Paused.IsEmpty && Replica.ConfirmedFence < Replica.Fence) RepeatAfterFence(m, from.ReplyTo);
         // The transaction may have been acknowledged, and its keys would be missed.
         else if (parts.Reservations.HasAnyInPausedBucket) gate.Refuse(from, Refusal.Reserved);
-        else parts.Counts.Handle(new CountMessage.Asked(m, from.ReplyTo));
+        else
+        {
+            var isDelayed = !hasWaited && !m.IsEstimate && parts.Reservations.TryDelay(m, m.Bucket, from.ReplyTo);
+            if (!isDelayed) parts.Counts.Handle(new CountMessage.Asked(m, from.ReplyTo));
+        }
     }
 
     /// <summary>

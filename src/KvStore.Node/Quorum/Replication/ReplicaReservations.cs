@@ -4,20 +4,38 @@ using KvStore.Core.Replication;
 using KvStore.Core.Transactions;
 using KvStore.Node.AntiEntropy;
 using KvStore.Node.Transactions;
+using KvStore.Wire;
 
 namespace KvStore.Node.Replication;
 
 /// <summary>
-/// Reports a replica's overdue reservations, and ends those whose decision it learns. Owned by one replica; not thread-safe.
+/// Reports a replica's overdue reservations, ends those whose decision it learns, and delays listings until then. Owned by one
+/// replica; not thread-safe.
 /// </summary>
 internal sealed class ReplicaReservations(IUpkeepRequests host, ReplicaContext context, IActorRef self)
 {
+    private readonly WaitingListings<(ReplicaProtocol.IReplicaRequest Request, IActorRef Requester)> _listings = new();
+
     private HeldParts Parts => host.Replica.Reserved.Parts;
 
     public bool HasAnyInPausedBucket => Parts.All.Any(part => context.Ring.Pauses(part.Bucket));
 
     public Key[] KeysIn(BucketName bucket) =>
         [.. Parts.All.Where(part => part.Bucket == bucket).SelectMany(part => part.Keys).Select(name => name.Key)];
+
+    /// <summary>
+    /// Returns true if a listing or a count must wait. It then arrives again as <see cref="ReplicaMessages.ResumeListing"/>.
+    /// </summary>
+    public bool TryDelay(ReplicaProtocol.IReplicaRequest request, BucketName bucket, IActorRef requester) =>
+        !Parts.IsEmpty && context.Ring.Buckets.Find(bucket) is { } found && _listings.TryAdd((request, requester), found, Parts);
+
+    /// <summary>Call it after each event that may have ended a part.</summary>
+    public void ResumeListings()
+    {
+        if (_listings.IsEmpty) return;
+        foreach (var (request, requester) in _listings.TakeReleased(Parts))
+            self.Tell(new ReplicaMessages.ResumeListing(request), requester);
+    }
 
     /// <summary>Call it about once a second.</summary>
     public void Check()

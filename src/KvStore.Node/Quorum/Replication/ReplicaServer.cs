@@ -84,6 +84,8 @@ internal sealed class ReplicaServer : IHostedPart
             case FollowRing when _parts.Lifecycle.IsOpen: _session.ApplyRing(); break;
             case FollowRing: _parts.Images.FollowRing(); break;
             case ReplicaProtocol.CountReplica m: Requests.OnCount(m, from); break;
+            case ResumeListing { Request: ReplicaProtocol.ListReplica m }: Requests.OnList(m, from, hasWaited: true); break;
+            case ResumeListing { Request: ReplicaProtocol.CountReplica m }: Requests.OnCount(m, from, hasWaited: true); break;
             case CountMessage m: _parts.Counts.Handle(m); break;
             case LeaderProtocol.RequestPreVote m: Requests.OnPreVote(m, from); break;
             case LeaderProtocol.PromiseTerm m: Requests.OnPromise(m, from); break;

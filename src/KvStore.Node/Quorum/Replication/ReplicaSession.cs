@@ -199,6 +199,7 @@ internal sealed class ReplicaSession(ReplicaContext context, ReplicaComponents p
     {
         parts.Driver.Perform();
         if (!_isExpiryScheduled) ScheduleExpiry();
+        parts.Reservations.ResumeListings();
         parts.Repair.OnPerformed();
         parts.Reporter.Report(Replica, isReady: !parts.Disk.HasUnsyncedMeta);
         if (parts.Lifecycle.IsOpen) MaintainDerivedRecords();
