@@ -295,6 +295,22 @@ public sealed class PutOperationSpec
         Assert.Equal((RequestResult.Done, 0, 2), (outcome.Result, outcome.Tally.Primaries, outcome.Tally.Fallbacks));
     }
 
+    /// <summary>It takes part in no exchange, so a dirty mark at the deadline would repair nothing.</summary>
+    [Fact]
+    public void A_coordinator_that_is_not_a_primary_has_hints_for_silent_nodes_before_it_replies()
+    {
+        var put = new PutOperation(D, Settled(), Quorum.Default, Without(A, B), Deadline, TimeSpan.Zero);
+        put.Start(_effects);
+        put.OnMinted(Dot(D, 1), Single(D, 1), _effects);
+        Assert.Equal([B, C], _effects.OfType<PutEffect.LeaveHint>().Select(hint => hint.Primary));
+
+        put.OnAck(D, durable: true, _effects);
+        put.OnAck(E, durable: true, _effects);
+        put.OnTimeout(_effects);
+        Assert.Equal(RequestResult.Done, Assert.Single(Replies()).Result);
+        Assert.Empty(_effects.OfType<PutEffect.MarkDirty>());
+    }
+
     [Fact]
     public void A_fallback_that_becomes_a_primary_counts_once()
     {

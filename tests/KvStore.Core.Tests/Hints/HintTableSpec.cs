@@ -33,6 +33,17 @@ public sealed class HintTableSpec
     }
 
     [Fact]
+    public void A_full_table_keeps_the_other_hints_of_a_counted_copy()
+    {
+        for (var key = 0; key < 10; key++)
+            Keep($"{key}");
+
+        Assert.True(Keep("0", counts: false, primary: List.Primaries[1]));
+        Assert.Equal(11, _book.Count);
+        Assert.Empty(_effects);
+    }
+
+    [Fact]
     public void A_copy_kept_for_two_primaries_is_deleted_after_the_second_delivery_and_not_before()
     {
         var other = List.Primaries[1];

@@ -32,7 +32,7 @@ internal abstract record PutEffect
     /// <summary>Call OnTimeout after this long, unless finished.</summary>
     public sealed record StartTimer(TimeSpan After) : PutEffect;
 
-    /// <summary>Keep a hint on this node, because no fallback can. It does not count toward the quorum.</summary>
+    /// <summary>Keep a hint on this node for its own copy. It does not count toward the quorum.</summary>
     public sealed record LeaveHint(NodeId Primary, SiblingSet Set) : PutEffect;
 
     /// <summary>Have anti-entropy compare the partition soon with a primary that did not acknowledge and has no hint.</summary>

@@ -433,6 +433,11 @@ internal sealed class PutOperation
         // The mint stores this node's copy, so it needs no message.
         if (slot.Fallback == _self && !slot.FallbackAcked)
             slot.FallbackPending = true;
+
+        // Only a primary takes part in exchanges. If D coordinated and C stayed silent, D's dirty mark would repair nothing.
+        var needsHint = !_preferenceList.IsPrimary(_self) && slot.Fallback != _self;
+        if (needsHint)
+            LeaveHint(slot, effects);
         if (_isReachable(slot.Primary) && !_failed.Contains(slot.Primary))
         {
             slot.PrimaryPending = true;
@@ -502,14 +507,17 @@ internal sealed class PutOperation
         if (_proposal is not null)
             return;
         if (_quorum.Sloppy && NextFallback(slot) is { } node)
-        {
             SendToFallback(slot, node, effects);
-        }
-        else if (!slot.Hinted && slot.Primary != _self)
-        {
-            slot.Hinted = true;
-            effects.Add(new PutEffect.LeaveHint(slot.Primary, _set!));
-        }
+        else if (slot.Primary != _self)
+            LeaveHint(slot, effects);
+    }
+
+    private void LeaveHint(WriteSlot slot, List<PutEffect> effects)
+    {
+        if (slot.Hinted)
+            return;
+        slot.Hinted = true;
+        effects.Add(new PutEffect.LeaveHint(slot.Primary, _set!));
     }
 
     private void SendToFallback(WriteSlot slot, NodeId node, List<PutEffect> effects)

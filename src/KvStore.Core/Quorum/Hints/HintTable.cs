@@ -83,7 +83,10 @@ internal sealed class HintTable(HintOptions options, ulong firstGeneration = 0)
         }
 
         var isFull = _entries.Count >= options.MaxHints || Bytes + bytes > options.MaxBytes;
-        if (isFull)
+
+        // A fallback's dirty mark would repair nothing. Its counted copies are limited, and each has one hint for each primary.
+        var joinsCountedCopy = !counts && _copies.GetValueOrDefault(id.Key).Counted;
+        if (isFull && !joinsCountedCopy)
         {
             // The write succeeds without the primary and without a hint. Unless the partition is marked, the primary would lack
             // it until the next periodic exchange.
