@@ -3,12 +3,12 @@ using KvStore.Node.Disk;
 
 namespace KvStore.Node.Tests.Disk;
 
-/// <summary>A clock for a <see cref="BackgroundPace"/> that advances only with its load.</summary>
+/// <summary>A clock that advances only when it is set, or with the load of a <see cref="BackgroundPace"/>.</summary>
 internal sealed class PaceClock : ITimeProvider
 {
     public DateTimeOffset Now => DateTimeOffset.UnixEpoch + MonotonicClock;
 
-    public TimeSpan MonotonicClock { get; private set; }
+    public TimeSpan MonotonicClock { get; set; }
 
     public TimeSpan HighResMonotonicClock => MonotonicClock;
 

@@ -13,6 +13,7 @@ internal sealed class OperationTimer(ITimeProvider clock)
     private TimeSpan _lastDuration;
     private TimeSpan _recentDuration;
     private TimeSpan _lastEnd;
+    private TimeSpan _fadedAt;
 
     /// <summary>
     /// The age of the oldest unfinished operation. If that follows a slow operation closely, the duration of the slow one counts
@@ -31,7 +32,7 @@ internal sealed class OperationTimer(ITimeProvider clock)
         }
     }
 
-    /// <summary>The longest recent duration. It loses a tenth with each later operation.</summary>
+    /// <summary>The longest recent duration. It loses a tenth with each later group of operations.</summary>
     public TimeSpan RecentDuration
     {
         get
@@ -50,8 +51,17 @@ internal sealed class OperationTimer(ITimeProvider clock)
         lock (_gate)
         {
             _lastEnd = clock.MonotonicClock;
-            _lastDuration = _lastEnd - _running.Dequeue();
-            _recentDuration = _lastDuration > 0.9 * _recentDuration ? _lastDuration : 0.9 * _recentDuration;
+            var began = _running.Dequeue();
+            _lastDuration = _lastEnd - began;
+
+            // One sync ends many writes. If each of them counted, a slow disk would seem fast after every sync, and the nodes
+            // would take each other's equally slow disks for faulty ones.
+            if (began >= _fadedAt)
+            {
+                _recentDuration *= 0.9;
+                _fadedAt = _lastEnd;
+            }
+            if (_lastDuration > _recentDuration) _recentDuration = _lastDuration;
         }
     }
 }
