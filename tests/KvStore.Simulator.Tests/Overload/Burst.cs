@@ -42,4 +42,7 @@ internal sealed record Burst
 
     /// <summary>The time from the start of the burst for which all nodes but the first are paused.</summary>
     public int PauseMilliseconds { get; init; }
+
+    /// <summary>Orders the simulation's events.</summary>
+    public ulong Seed { get; init; } = 1;
 }

@@ -17,7 +17,7 @@ internal sealed class BurstRun(World world, Burst burst)
 
     public static BurstResult Simulate(Burst burst)
     {
-        using var world = new World(new SimulationOptions { MaxSteps = 5_000_000 });
+        using var world = new World(new SimulationOptions { Seed = burst.Seed, MaxSteps = 5_000_000 });
         var run = new BurstRun(world, burst);
         world.Run(run.Run);
         return run._result;

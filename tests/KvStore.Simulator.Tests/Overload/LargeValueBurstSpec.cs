@@ -72,11 +72,18 @@ public sealed class LargeValueBurstSpec
         Assert.InRange(result.CountOf(BurstResult.Done), 16 - 7, 16);
     }
 
-    [Fact]
-    public void Large_commands_that_time_out_in_a_burst_still_succeed()
+    /// <summary>In some of these runs, an attempt that has timed out fails while its repetition runs.</summary>
+    [Theory]
+    [InlineData(1)]
+    [InlineData(4)]
+    [InlineData(9)]
+    [InlineData(10)]
+    [InlineData(14)]
+    public void Large_commands_that_time_out_in_a_burst_still_succeed(ulong seed)
     {
         var result = BurstRun.Simulate(new Burst
         {
+            Seed = seed,
             Command = "APPEND k# VALUE",
             ValueBytes = 300_000,
             Bucket = RedisCluster.Strong,

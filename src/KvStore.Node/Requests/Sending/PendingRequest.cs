@@ -25,6 +25,7 @@ internal abstract class PendingRequest : IReplyHandler, IThreadPoolWorkItem
     private TimeSpan _timesOutAt;
     private Exception? _failure;
     private bool _isAwaiting;
+    private volatile LaterAttempts? _afterTimeout;
 
     /// <summary>The start of the present attempt, on the clock of the admission gate.</summary>
     internal TimeSpan SentAt { get; set; }
@@ -34,6 +35,9 @@ internal abstract class PendingRequest : IReplyHandler, IThreadPoolWorkItem
 
     /// <summary>Its link in a <see cref="RequestInbox"/>, and in the pass that follows.</summary>
     internal PendingRequest? Next { get; set; }
+
+    /// <summary>Receives the replies to the present attempt. Each timeout replaces it, because a reply may follow.</summary>
+    internal IReplyHandler Receiver => _afterTimeout ?? (IReplyHandler)this;
 
     /// <summary>Whether an attempt may have taken effect, although its reply does not say so.</summary>
     public bool MayHaveRun => _attempts.MayHaveRun;
@@ -54,10 +58,7 @@ internal abstract class PendingRequest : IReplyHandler, IThreadPoolWorkItem
     /// <summary>Whether its end may run further requests, for which the other replies must not wait.</summary>
     protected virtual bool ResumesOtherWork => false;
 
-    public void OnReply(object reply)
-    {
-        if (reply is IWireMessage message) EndAttempt(message);
-    }
+    public void OnReply(object reply) => OnReplyAt(this, reply);
 
     /// <summary>Whether the present attempt has waited long enough.</summary>
     public virtual bool IsOverdue(TimeSpan now) => _timesOutAt <= now;
@@ -87,6 +88,7 @@ internal abstract class PendingRequest : IReplyHandler, IThreadPoolWorkItem
             if (reply is not null) OnLateReply(reply);
             return;
         }
+        if (reply is null) _afterTimeout = new LaterAttempts(this);
         LastReply = reply;
         Sender.Answered.Add(this);
     }
@@ -167,6 +169,22 @@ internal abstract class PendingRequest : IReplyHandler, IThreadPoolWorkItem
         return MayHaveRun ? (IWireMessage)RoutedReplies.AfterUnknown(Request, last) : last;
     }
 
+    private void OnReplyAt(IReplyHandler receiver, object reply)
+    {
+        if (reply is not IWireMessage message) return;
+
+        // An attempt times out, and then fails while its repetition runs. The repetition can still succeed.
+        var endsAttempt = receiver == Receiver || IsResultOfCommand(message);
+        if (endsAttempt) EndAttempt(message);
+        else OnLateReply(message);
+    }
+
+    private bool IsResultOfCommand(IWireMessage reply) =>
+        reply is ClientProtocol.CommandDone done
+        && Request is ClientProtocol.RunCommand command
+        && done.Request == command.Request
+        && RequestOutcomes.Of(done) == RequestOutcome.Answered;
+
     private object? NextMessage(TimeSpan now)
     {
         if (!HasBegun) _attempts = PlanAttempts(now);
@@ -195,5 +213,10 @@ internal abstract class PendingRequest : IReplyHandler, IThreadPoolWorkItem
         if (MayHaveRun && Request is ClientProtocol.Put put)
             Request = put with { SinceFirstAttempt = now + put.Budget - _firstSentAt };
         return Request;
+    }
+
+    private sealed class LaterAttempts(PendingRequest request) : IReplyHandler
+    {
+        public void OnReply(object reply) => request.OnReplyAt(this, reply);
     }
 }

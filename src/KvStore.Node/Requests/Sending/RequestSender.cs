@@ -80,7 +80,7 @@ internal sealed class RequestSender
                 request.Next = null;
                 request.SentAt = sentAt;
                 var message = request.BeginAttempt(now, _timeouts);
-                if (message is not null) _batcher.Tell(coordinator, message, new ReplyAddress(request));
+                if (message is not null) _batcher.Tell(coordinator, message, new ReplyAddress(request.Receiver));
                 else Answered.Add(request);
                 if (count % BatchProtocol.MaxEntries == 0) _batcher.Flush();
             }
