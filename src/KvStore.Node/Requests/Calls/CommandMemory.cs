@@ -97,8 +97,9 @@ internal sealed class CommandMemory(LeaderTicket ticket, int replyLimit, int inp
     /// <summary>Whether a large write must be discarded while its outcome is still known.</summary>
     private bool MustReturnToPort(long written, BucketKey key)
     {
-        // The logs keep a batch after its reply, so no ticket limits how many they hold.
-        if (WritesToLog && Node.LogBacklog > Node.Limit / 2) return true;
+        // The logs keep a batch after its reply, so no ticket limits how many they hold. Three leaders can pass this check at
+        // once, and each node then holds the batches of all three.
+        if (WritesToLog && Node.LogBacklog > Node.Limit / 4) return true;
         if (!CanWaitAtPort) return false;
 
         // It would probably time out while it is replicated.
