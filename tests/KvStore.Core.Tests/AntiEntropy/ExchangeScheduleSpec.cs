@@ -102,6 +102,17 @@ public sealed class ExchangeScheduleSpec
     }
 
     [Fact]
+    public void Pairs_that_are_due_together_go_peer_by_peer()
+    {
+        var otherWithB = WithB with { Partition = new PartitionId(Partition.Value + 1) };
+        var schedule = new ExchangeSchedule(Interval, Interval, Interval, limit: 2);
+        schedule.OnPairs([WithB, WithC, otherWithB], TimeSpan.Zero, () => 0);
+
+        Assert.Equal(WithB, schedule.TakeDue(TimeSpan.Zero, AllReachable));
+        Assert.Equal(otherWithB, schedule.TakeDue(TimeSpan.Zero, AllReachable));
+    }
+
+    [Fact]
     public void Writes_that_a_former_primary_lacks_make_all_pairs_of_the_partition_due()
     {
         var schedule = Started(limit: 2);

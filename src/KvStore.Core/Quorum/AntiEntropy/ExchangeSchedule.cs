@@ -198,8 +198,11 @@ internal sealed class ExchangeSchedule
                 OnEnded(pair, complete: false, now, random: 0.5);
     }
 
-    private static (int, TimeSpan, ExchangePair) Order(ExchangePair pair, Entry entry) =>
-        (entry.IsDirty ? 0 : 1, entry.WaitsSince ?? entry.Due, pair);
+    /// <summary>
+    /// Pairs that are due together go peer by peer. An empty replica that asked two peers at once would get its keys twice.
+    /// </summary>
+    private static (int, TimeSpan, NodeId, int) Order(ExchangePair pair, Entry entry) =>
+        (entry.IsDirty ? 0 : 1, entry.WaitsSince ?? entry.Due, pair.Peer, pair.Partition.Value);
 
     private sealed class Entry
     {
