@@ -43,7 +43,7 @@ public sealed record KvClientOptions
     /// <summary>The account to which the password belongs; null for <c>default</c>.</summary>
     public string? User { get; init; }
 
-    /// <summary>The account's password; null to log in with the certificate, or as <c>default</c> without TLS.</summary>
+    /// <summary>The account's password; null to log in with the certificate, or if <c>default</c> needs none.</summary>
     public string? Password { get; init; }
 
     /// <summary>

@@ -66,6 +66,7 @@ internal static class DataKeys
     private static readonly byte[] FollowersKey = [NodeSpace, 0x0A];
     private static readonly byte[] StartFloorKey = [NodeSpace, 0x0D];
     private static readonly byte[] PeerPositionsKey = [NodeSpace, 0x0E];
+    private static readonly byte[] AcceptedSettingsKey = [NodeSpace, 0x0F];
 
     /// <summary>The identity of the data set: an <see cref="IdentityRecord"/>.</summary>
     public static ReadOnlySpan<byte> Identity => IdentityKey;
@@ -86,6 +87,9 @@ internal static class DataKeys
 
     /// <summary>The first ring of a cluster that this node has founded without a member list, or restored.</summary>
     public static ReadOnlySpan<byte> FirstRing => FirstRingKey;
+
+    /// <summary>The settings of a new cluster with which the node last started, in UTF-8.</summary>
+    public static ReadOnlySpan<byte> AcceptedSettings => AcceptedSettingsKey;
 
     /// <summary>The time and progress of the last scrub.</summary>
     public static ReadOnlySpan<byte> Scrub => ScrubKey;

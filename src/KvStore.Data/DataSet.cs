@@ -49,6 +49,9 @@ public sealed class DataSet : IDisposable
     /// <summary>The encoded first ring of a cluster that this node has founded without a member list or restored.</summary>
     internal byte[]? FirstRing => Store.Get(DataKeys.FirstRing);
 
+    /// <summary>The settings of a new cluster with which the node last started, or null if they are unknown.</summary>
+    internal string? AcceptedSettings => Store.Get(DataKeys.AcceptedSettings) is { } text ? Encoding.UTF8.GetString(text) : null;
+
     internal CutMarks Marks { get; }
 
     internal FollowerTable Followers { get; }
@@ -181,6 +184,10 @@ public sealed class DataSet : IDisposable
     /// <param name="why">The reason that later starts report, as a phrase without a final period.</param>
     public void MarkTurnedAway(string why) =>
         Store.WriteVital(new WriteBatch().Put(DataKeys.Rejected, Encoding.UTF8.GetBytes(why))).ThrowIfRefused();
+
+    /// <summary>Replaces <see cref="AcceptedSettings"/>. Durable when it returns.</summary>
+    internal void AcceptSettings(string settings) =>
+        Store.WriteVital(new WriteBatch().Put(DataKeys.AcceptedSettings, Encoding.UTF8.GetBytes(settings))).ThrowIfRefused();
 
     public void Dispose() => Store.Dispose();
 

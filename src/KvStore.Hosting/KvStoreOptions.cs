@@ -80,7 +80,7 @@ public sealed class KvStoreOptions
     /// <summary>The IP address of the HTTP and Redis ports. Outside loopback they require TLS and a password.</summary>
     public string ListenAddress { get => ListenAddressOption.Get("127.0.0.1"); set => ListenAddressOption.Set(value); }
 
-    /// <summary>The password of the HTTP, Redis and console ports; null for none.</summary>
+    /// <summary>The password of the HTTP, Redis and console ports, and of clients at the remoting port; null for none.</summary>
     public string? Password { get; set; }
 
     /// <summary>The PEM files for TLS on the HTTP and Redis ports; null for none. Remoting has its own TLS settings.</summary>

@@ -40,6 +40,8 @@ internal static class NodeOpening
             throw new SettingsException(
                 [$"kv-store.node.id: is not set, and {settings.Storage.Directory} is empty, so there is no id. "
                     + "Set it to the id that this node has in kv-store.cluster.members"]);
+        var mayFoundWithRack = startup.Init && settings.Cluster is { Members.Count: > 0, Rack.Length: > 0 };
+        if (mayFoundWithRack && IsEmpty(settings.Storage.Directory, startup.FileSystem)) SettingsCheck.CheckFounder(settings);
         // A founder's directory may be empty only when the cluster is new.
         var mayBeEmpty = startup.Init || settings.Cluster.Members.Count == 0;
         var spaceWait = new SpaceWait(system, settings.Storage.Directory) { Announce = startup.Announce };

@@ -22,17 +22,19 @@ public sealed class PortPasswordSpec(PortPasswordSpec.NodeWithLineBreak node) : 
         Assert.Equal(expected, response.StatusCode);
     }
 
-    [Fact]
-    public async Task The_remoting_port_refuses_a_wrong_password()
+    [Theory]
+    [InlineData("mistyped")]
+    [InlineData(null)]
+    public async Task The_remoting_port_refuses_a_wrong_or_missing_password(string? given)
     {
         await using var right = await Connect(Password);
 
-        var refusal = await Assert.ThrowsAsync<KvConnectException>(() => Connect("mistyped"));
+        var refusal = await Assert.ThrowsAsync<KvConnectException>(() => Connect(given));
 
         Assert.Contains("NOAUTH", refusal.Message, StringComparison.Ordinal);
     }
 
-    private Task<KvClient> Connect(string password) =>
+    private Task<KvClient> Connect(string? password) =>
         KvClient.ConnectAsync([$"127.0.0.1:{node.RemotingPort}"], HangGuard.ClientOptions with { Password = password });
 
     public sealed class NodeWithLineBreak : AccountsFixture

@@ -115,6 +115,53 @@ public sealed class DifferentSettingsSpec : IDisposable
         Assert.Equal(BucketPolicy.LastWriterWins, _cluster.Ring(0)!.Buckets.Find(BucketName.Default)!.Policy);
     });
 
+    [Theory]
+    [InlineData("kv-store.quorum.r", "3")]
+    [InlineData("kv-store.quorum.w", "3")]
+    [InlineData("kv-store.quorum.sloppy", "off")]
+    [InlineData("kv-store.cluster.placement", "key")]
+    [InlineData("kv-store.node.rack", "other")]
+    public void A_node_does_not_start_after_an_edit_that_would_have_no_effect(string path, string value) => _world.Run(async () =>
+    {
+        await Found();
+
+        var refusal = await Assert.ThrowsAsync<Node.NodeStoppedException>(() => Restart(0, $"{path} = {value}"));
+
+        Assert.Contains($"{path} is {value}, but", refusal.Message, StringComparison.Ordinal);
+        await Assert.ThrowsAsync<Node.NodeStoppedException>(() => Restart(0, $"{path} = {value}"));
+        await Restart(0, "");
+    });
+
+    [Fact]
+    public void A_node_restarts_with_a_quorum_that_commands_have_set_and_changed_again() => _world.Run(async () =>
+    {
+        const string setting = "kv-store.quorum.r = 3";
+        await Found();
+        await _world.Delay(Settling);
+
+        foreach (var reads in (int[])[3, 2])
+        {
+            var change = new BucketChange.Alter(BucketName.Default, Core.Coordination.Quorum.Create(3, reads, 2), null);
+            await _cluster.Node(0)!.RingOwner.Ask(new RingCommands.ChangeBucket(change), Timeout.InfiniteTimeSpan);
+            await _cluster.Settled();
+
+            await Restart(0, setting);
+
+            await _cluster.Connected();
+            Assert.Equal(reads, _cluster.Ring(0)!.Buckets.Find(BucketName.Default)!.Quorum.R);
+        }
+    });
+
+    [Fact]
+    public void A_new_founder_does_not_start_with_a_rack_that_the_member_list_lacks() => _world.Run(async () =>
+    {
+        _cluster.Set(0, "kv-store.node.rack = other");
+
+        var refusal = await Assert.ThrowsAsync<Node.Settings.SettingsException>(() => _cluster.StartAll());
+
+        Assert.Contains("kv-store.cluster.members", refusal.Message, StringComparison.Ordinal);
+    });
+
     private async Task Found()
     {
         await _cluster.StartAll();

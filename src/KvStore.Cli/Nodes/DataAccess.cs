@@ -88,7 +88,7 @@ internal static class DataAccess
         options = isApplication
             ? options with { AuthorityFile = keys.Ca, CertificateFile = keys.Certificate, KeyFile = keys.Key ?? keys.Certificate }
             : options with { CertificateFile = keys.Bundle };
-        if (keys.User is null && !isApplication)
+        if (keys.User is null && isTls && !isApplication)
         {
             try
             {

@@ -25,7 +25,11 @@ internal sealed class SharedClients(ActorSystem system) : IExtension
     public KvClient For(Config section)
     {
         var contacts = section.GetStringList("contact-points", []);
-        if (contacts.Count == 0) return Local;
+        if (contacts.Count == 0)
+        {
+            RefuseCredentials(section);
+            return Local;
+        }
         var options = new KvClientOptions
         {
             ClusterName = section.GetString("cluster-name", KvClientOptions.Default.ClusterName),
@@ -40,6 +44,17 @@ internal sealed class SharedClients(ActorSystem system) : IExtension
         return _separate.GetOrAdd((string.Join(',', contacts), options), _ => new(() => Create(contacts, options))).Value;
 
         string? Text(string key) => section.GetString(key) is { Length: > 0 } text ? text : null;
+    }
+
+    /// <summary>The plugin would store its data in another cluster than intended, and with all rights.</summary>
+    private static void RefuseCredentials(Config section)
+    {
+        string[] credentials = ["user", "password", "password-file", "ca-file", "certificate-file", "key-file"];
+        var given = Array.FindAll(credentials, key => !string.IsNullOrEmpty(section.GetString(key)));
+        if (given.Length == 0) return;
+        throw new ConfigurationException(
+            $"A KvStore plugin has {string.Join(", ", given)}, but no contact-points. It was not started. Set the contact-points "
+            + "of the separate cluster, or remove the credentials to use the node in this actor system.");
     }
 
     private KvClient Create(IList<string> contacts, KvClientOptions options)

@@ -32,11 +32,33 @@ internal static class FoundingSettings
                 + "setting. For another policy, create a bucket with kv bucket create.";
     }
 
+    /// <summary>Returns why the node must not start: an edit since its last start has no effect. Or null.</summary>
+    /// <param name="settings">The node's settings.</param>
+    /// <param name="ring">The present ring.</param>
+    /// <param name="accepted">The <see cref="Lines"/> of the last start.</param>
+    public static string? RefusalOfEdits(NodeSettings settings, Ring ring, string[] accepted)
+    {
+        var edited = Array.FindAll(BucketSettings(settings, ring), setting => !accepted.Contains(setting.Line));
+        return Conflicts(edited) is { } conflicts
+            ? $"{conflicts} Such a setting applies only to a new cluster. This node stops, and its data is intact. Undo the "
+                + "edit, start the node, and change the bucket with kv bucket."
+            : null;
+    }
+
+    /// <summary>Returns the settings that a later start compares with its own.</summary>
+    public static IEnumerable<string> Lines(NodeSettings settings, Ring ring) =>
+        BucketSettings(settings, ring).Select(setting => setting.Line);
+
     /// <summary>Returns a warning about the other conflicts, which a command may have caused. Or null.</summary>
-    public static string? Warning(NodeSettings settings, Ring ring)
+    public static string? Warning(NodeSettings settings, Ring ring) => Conflicts(BucketSettings(settings, ring)) is { } conflicts
+        ? $"{conflicts} Such a setting applies only to a new cluster. Remove it, or change the bucket with kv bucket."
+        : null;
+
+    private static Comparison[] BucketSettings(NodeSettings settings, Ring ring)
     {
         var bucket = ring.Buckets.Find(BucketName.Default)!;
-        var conflicts = Conflicts(
+        return
+        [
             PolicyOf(settings, bucket),
             new("kv-store.cluster.placement", PlacementNames.Of(settings.Cluster.Placement), PlacementNames.Of(bucket.Placement)),
             new("kv-store.quorum.n", $"{settings.Quorum.N}", $"{ring.Replicas}"),
@@ -45,10 +67,8 @@ internal static class FoundingSettings
             new("kv-store.quorum.sloppy", OnOrOff(settings.Quorum.Sloppy), OnOrOff(bucket.Quorum.Sloppy)),
             new(
                 "kv-store.cluster.split-brain-protection", OnOrOff(settings.Cluster.SplitBrainProtection),
-                OnOrOff(bucket.SplitBrainProtection)));
-        return conflicts is null
-            ? null
-            : $"{conflicts} Such a setting applies only to a new cluster. Remove it, or change the bucket with kv bucket.";
+                OnOrOff(bucket.SplitBrainProtection)),
+        ];
     }
 
     private static string? Conflicts(params Comparison[] settings)
@@ -65,6 +85,8 @@ internal static class FoundingSettings
     private sealed record Comparison(string Path, string Configured, string Actual)
     {
         public bool IsDefault => Configured == ConfigurationFiles.Reference.GetString(Path);
+
+        public string Line => $"{Path}={Configured}";
 
         public string Description => $"{Path} is {Configured}, but the cluster has {Actual}.";
     }

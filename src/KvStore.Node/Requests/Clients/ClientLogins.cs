@@ -11,21 +11,24 @@ namespace KvStore.Node.Clients;
 
 /// <summary>
 /// Logs in the clients of the remoting port. A client that gives no password has all rights if it has a node certificate, and the
-/// rights of its certificate's account if it has another. It is <c>default</c> only where no certificates are checked.
+/// rights of its certificate's account if it has another. Without TLS it is <c>default</c>, unless the HTTP port has a password.
 /// Thread-safe.
 /// </summary>
 /// <param name="accounts">Checks the credentials.</param>
 /// <param name="coordinator">The actor that runs the requests.</param>
 /// <param name="newQueue">Returns the queue in which one client's requests wait for their turns.</param>
 /// <param name="requests">Counts the outcomes of the requests that it forwards.</param>
+/// <param name="plainPassword">The password of <c>default</c> without TLS; empty for none.</param>
 internal sealed class ClientLogins(
-    Authenticator accounts, IActorRef coordinator, Func<ClientQueue> newQueue, PortRequests requests)
+    Authenticator accounts, IActorRef coordinator, Func<ClientQueue> newQueue, PortRequests requests, string plainPassword)
 {
     public const string PortName = "remoting";
 
-    private static readonly LoginPort Open = new(PortName, password: ""), Closed = new(PortName, "", admitsAnonymous: false);
+    private static readonly LoginPort Closed = new(PortName, "", admitsAnonymous: false);
 
-    /// <summary>Set when the HTTP port opens.</summary>
+    private readonly LoginPort _plain = new(PortName, plainPassword);
+
+    /// <summary>The password of <c>default</c> with TLS. Set when the HTTP port opens.</summary>
     public HttpPortPassword? HttpPassword { get; set; }
 
     /// <summary>The origin of whatever Akka.Remote delivers. With TLS, only nodes reach it.</summary>
@@ -43,10 +46,8 @@ internal sealed class ClientLogins(
         ClientOrigin origin, string user = "", string password = "")
     {
         var given = Encoding.UTF8.GetBytes(password);
-        // Without TLS a client needs no password, but a wrong one must not go unnoticed until TLS is enabled.
-        var isOpen = origin.Peer.Kind == PeerKind.Unverified && HttpPassword?.Contradicts(given) != true;
-        var port = HttpPassword is { } http && given.Length > 0 && http.Admits(origin, given) ? http.Port
-            : isOpen ? Open
+        var port = origin.Peer.Kind == PeerKind.Unverified ? _plain
+            : HttpPassword is { } http && given.Length > 0 && http.Admits(origin, given) ? http.Port
             : Closed;
         var caller = new Caller(port, origin.Remote, origin.Peer.Certificate);
         var result = given.Length > 0 ? await accounts.LogIn(caller, user, given)

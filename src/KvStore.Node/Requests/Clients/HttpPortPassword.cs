@@ -14,9 +14,6 @@ internal sealed class HttpPortPassword(string password, bool isOnLoopback, bool 
 {
     public LoginPort Port { get; } = new(ClientLogins.PortName, password, admitsAnonymous: false);
 
-    /// <summary>Returns whether the port has a password, and a client has given another one.</summary>
-    public bool Contradicts(ReadOnlySpan<byte> given) => Port.HasPassword && !given.IsEmpty && !Port.Matches(given);
-
     public bool Admits(ClientOrigin origin, ReadOnlySpan<byte> given) =>
         (!isOnLoopback || (origin.Remote is { } remote && IPAddress.IsLoopback(remote.Address)))
         && (!needsCertificate || origin.Peer.Certificate is not null) && Port.Matches(given);

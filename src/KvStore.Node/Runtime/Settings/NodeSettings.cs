@@ -39,6 +39,9 @@ public sealed record NodeSettings(
 
     internal DefaultAccountMode DefaultAccount { get; init; }
 
+    /// <summary>The remoting port needs it before the HTTP port opens, or it would admit clients without it meanwhile.</summary>
+    internal string HttpPassword { get; init; } = "";
+
     internal int MinPasswordLength { get; init; } = PasswordHash.MinPasswordBytes;
 
     /// <summary>
@@ -76,6 +79,7 @@ public sealed record NodeSettings(
             ChosenShards = ReadShards(reader),
             KeyspaceEvents = ReadKeyspaceEvents(reader),
             DefaultAccount = ReadDefaultAccount(reader),
+            HttpPassword = reader.Verbatim("kv-store.listeners.http.password"),
             MinPasswordLength = reader.Int(PasswordHash.MinLengthSetting, 0, 32),
             Links = LinkSettings.Read(reader, memory),
             Hints = HintSettings.Read(reader, memory),
@@ -164,6 +168,9 @@ public sealed record ClusterSettings(string Name, int Partitions, IReadOnlyList<
     /// <summary>The highest cluster version that this node allows, or null for no limit.</summary>
     public int? MaxLevel { get; init; }
 
+    /// <summary>Whether <see cref="Rack"/> may be the zone of a Kubernetes pod, which no operator has set.</summary>
+    internal bool RackFollowsZone { get; init; }
+
     /// <summary>The number of nodes with which a cluster forms without a member list; 0 if it does not.</summary>
     internal int InitialNodes { get; init; }
 
@@ -220,6 +227,7 @@ public sealed record ClusterSettings(string Name, int Partitions, IReadOnlyList<
             IsMembershipAutomatic = ReadIsAutomatic(reader),
             RemoveAfter = reader.Duration("kv-store.cluster.remove-after", TimeSpan.FromSeconds(5), TimeSpan.FromDays(30)),
             Rack = reader.Text("kv-store.node.rack"),
+            RackFollowsZone = reader.Verbatim("kv-store.kubernetes.zone-label").Length > 0,
             Sites = ReadSites(reader, isListed: members.Count > 0),
             Placement = ReadPlacement(reader),
             Policy = ReadPolicy(reader),

@@ -129,6 +129,9 @@ internal sealed class DirectoryRestore(BackupFolder folder, PhysicalPlan plan, s
         // The original's backups would be reported as protecting this cluster.
         batch.Delete(DataKeys.Followers);
 
+        // The new node's settings would count as edited.
+        batch.Delete(DataKeys.AcceptedSettings);
+
         // A cut is like a power failure, even if this node was stopped at the time.
         return batch.Delete(DataKeys.CleanStop);
     }
