@@ -2,6 +2,7 @@ using System.CommandLine;
 using System.CommandLine.Invocation;
 using KvStore.Cli.Commands;
 using KvStore.Cli.Demo;
+using KvStore.Cli.Exports;
 using KvStore.Cli.Help;
 using KvStore.Cli.LocalCluster;
 using KvStore.Cli.Output;
@@ -36,6 +37,8 @@ internal static class Program
             // A foreground node or cluster needs time to finish its clients' requests before it exits.
             if (parsed.CommandResult.Command.Name is NodeCommand.Name or UpCommand.Name)
                 invocation.ProcessTerminationTimeout = NodeCommand.StopsWithin;
+            if (parsed.CommandResult.Command.Name is ImportCommand.Name or RestoreCommand.Name)
+                invocation.ProcessTerminationTimeout = GracePeriod.StopsWithin;
             var exit = await parsed.InvokeAsync(invocation);
             return parsed.Errors.Count > 0 ? ExitCode.Usage : exit;
         }

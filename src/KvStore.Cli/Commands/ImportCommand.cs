@@ -16,6 +16,8 @@ namespace KvStore.Cli.Commands;
 /// <summary>kv import: checks a whole file, and then writes its keys, or the items of its DynamoDB tables.</summary>
 internal sealed class ImportCommand
 {
+    public const string Name = "import";
+
     private readonly Argument<string> _file = new("file")
     {
         Description = "the input file, - for stdin, or the folder of a DynamoDB export",
@@ -62,7 +64,7 @@ internal sealed class ImportCommand
     {
         var import = new ImportCommand();
         var command = HttpVerb.Declare(
-            "import", "Read keys and values from JSON, CSV or a Redis RDB file, or DynamoDB items. They replace existing ones.",
+            Name, "Read keys and values from JSON, CSV or a Redis RDB file, or DynamoDB items. They replace existing ones.",
             import._cluster, import.All);
         command.SetAction(import.Run);
         return command;
@@ -77,7 +79,10 @@ internal sealed class ImportCommand
         try
         {
             var (definition, types) = (_definition.Read(parsed), _definition.ReadTypes(parsed));
-            await using var file = Directory.Exists(path) ? null : ImportInput.Open(path, cancelled);
+            // A read from a pipe cannot be canceled.
+            await using var file = Directory.Exists(path)
+                ? null
+                : await Task.Run(() => ImportInput.Open(path, cancelled), cancelled).WaitAsync(cancelled);
             var namesTables = bulk.Tables.Count > 0 || definition is not null || types is not null;
             var hasKeys = file is not null && !namesTables && (reading.DescribesColumns || !TableInput.IsTableFile(file));
             if (context is null)
@@ -165,15 +170,18 @@ internal sealed class ImportCommand
                 var start = folder.Load<ImportPosition>(bulk.Unfinished, $"an earlier import of {name}")
                     ?? ImportPosition.Beginning(plan.Now);
                 if (bulk.Unfinished == ResumeMode.Resume)
-                    HttpVerb.Remark(start.AddsAbsent
-                        ? "writing the absent keys that the last run left out"
-                        : $"resuming after {ProgressLine.Count(start.Done, "key")}");
+                    HttpVerb.Remark($"resuming after {ProgressLine.Count(start.Done, "key")}");
+                using var grace = new GracePeriod(context.Cancelled);
                 var cluster = new ClusterWriter(
-                    client, new RetryPolicy(bulk.Timeout, context.Cancelled), start.Session, options.KeepsExisting,
-                    isAdmin: account.Rights.Role == Role.Admin, context.Cancelled) { Buckets = ring.Buckets };
+                    client, new RetryPolicy(bulk.Timeout, grace.Ended), start.Session, options.KeepsExisting,
+                    isAdmin: account.Rights.Role == Role.Admin, grace.Ended) { Buckets = ring.Buckets };
                 import = new Import(plan, ring, cluster, folder, start);
                 await import.Run(bulk.Rate, context.Cancelled);
-                CheckNotEmptied(plan, ring, await client.RequireRing(isFresh: true, context.Cancelled));
+
+                // Without the progress, a resume after a failure here would write all keys again.
+                var latest = await client.RequireRing(isFresh: true, grace.Ended);
+                folder.Finish();
+                CheckNotEmptied(plan, ring, latest);
             }
         }
         catch (Exception problem) when (import is not null && TransferAbortedException.ReasonOf(problem) is { } reason)
@@ -183,8 +191,8 @@ internal sealed class ImportCommand
                 $"the import is not finished. {reason} It has written {ProgressLine.Count(import.Place.Keys, "key")}, "
                 + "and possibly more. Run the same command with --resume to continue.");
         }
-        ImportOutput.Print(context.WantsJson, plan, import?.Place, clock.Elapsed);
-        return import is null ? ExitCode.Done : ImportOutput.ExitCodeAfter(import.Place);
+        ImportOutput.Print(context.WantsJson, plan, import?.Place, clock.Elapsed, doubts: import?.Doubts);
+        return import is null ? ExitCode.Done : ImportOutput.ExitCodeAfter(import.Doubts, "key");
     }
 
     private bool Asks(ParseResult parsed) => Confirmation.IsNeeded(parsed, _yes) && !parsed.GetValue(_keep);

@@ -39,32 +39,27 @@ internal static class ImportOutput
                     ? $"\nWith --skip-refused, {things} that cannot be stored are left out and the others are imported." : ""));
     }
 
-    /// <summary>Reports the keys that a resumed import has left as they were without knowing their history.</summary>
-    public static int ExitCodeAfter(ImportPosition end)
+    /// <summary>Reports the keys or items whose history a resumed import could not find out.</summary>
+    public static int ExitCodeAfter(ImportDoubts doubts, string noun)
     {
-        var exitCode = ExitCodeAfter(end.Unsure, "key");
-        if (end.Absent.Count == 0) return exitCode;
+        if (doubts.Written > 0)
+            HttpVerb.Remark(
+                $"warning: wrote {ProgressLine.Count(doubts.Written, $"absent {noun}")} that the interrupted run may have "
+                + $"written before. If a client has deleted one of them since, delete it again. See {doubts.WrittenPath}");
+        if (doubts.Kept == 0) return ExitCode.Done;
         HttpVerb.Remark(
-            $"left out {ProgressLine.Count(end.Absent.Count, "absent key")} near the interruption. Either clients have deleted "
-            + "them since, or the import had not written them yet. To write them, run the command with --resume once more.");
-        return ExitCode.Unknown;
-    }
-
-    /// <summary>Reports the keys or items that a resumed import has kept without knowing who wrote them.</summary>
-    public static int ExitCodeAfter(long unsure, string noun)
-    {
-        if (unsure == 0) return ExitCode.Done;
-        HttpVerb.Remark(
-            $"kept {ProgressLine.Count(unsure, noun)} near the interruption with other values than in the file. Either clients "
-            + "have written them since, or the import had not replaced them yet. To overwrite them, import the file again.");
+            $"kept {ProgressLine.Count(doubts.Kept, noun)} with other values than in the file. Either clients have written them "
+            + "since the interruption, or the import had not replaced them yet. To overwrite them, import them again. "
+            + $"See {doubts.KeptPath}");
         return ExitCode.Unknown;
     }
 
     /// <summary>Prints the result. <c>end</c> is null for a dry run, and only a bulk import has a <c>backup</c>.</summary>
-    public static void Print(bool wantsJson, ImportPlan plan, ImportPosition? end, TimeSpan took, string? backup = null)
+    public static void Print(
+        bool wantsJson, ImportPlan plan, ImportPosition? end, TimeSpan took, string? backup = null, ImportDoubts? doubts = null)
     {
         var seconds = Math.Round(took.TotalSeconds, 1);
-        var existing = end?.Kept - end?.Deleted - end?.Absent.Count;
+        var existing = end?.Kept - end?.Deleted;
         if (wantsJson)
         {
             Json.Write(new
@@ -77,7 +72,7 @@ internal static class ImportOutput
                 expired = end?.Expired,
                 kept = existing,
                 deleted = end?.Deleted,
-                absent = end?.Absent.Count,
+                in_doubt = doubts?.Written + doubts?.Kept,
                 repeated = plan.Repeated,
                 filtered = plan.Filtered,
                 refused = plan.Refused,
@@ -94,8 +89,7 @@ internal static class ImportOutput
         (long? Count, string Why)[] left =
         [
             (end?.Expired, "expired"), (existing, "there already"), (end?.Deleted, "deleted or replaced by clients meanwhile"),
-            (end?.Absent.Count, "possibly deleted by clients"), (plan.Repeated, "again in a later row"),
-            (plan.Filtered, "by --bucket or --match"), (plan.Refused, "refused"),
+            (plan.Repeated, "again in a later row"), (plan.Filtered, "by --bucket or --match"), (plan.Refused, "refused"),
         ];
         foreach (var (count, why) in left)
             if (count > 0) Console.WriteLine($"left out: {ProgressLine.Count(count.Value, "key")}, {why}");

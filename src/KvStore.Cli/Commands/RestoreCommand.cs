@@ -16,6 +16,8 @@ namespace KvStore.Cli.Commands;
 /// <summary>kv restore: restores a full backup into an empty cluster, or selected buckets and keys into any cluster.</summary>
 internal sealed class RestoreCommand
 {
+    public const string Name = "restore";
+
     /// <summary>Bounds the replay of a log that is small only because it compresses well.</summary>
     private const long MaxScratchBytesInMemory = 128 << 20;
 
@@ -94,7 +96,7 @@ internal sealed class RestoreCommand
     public static Command Create()
     {
         var restore = new RestoreCommand();
-        var command = new Command("restore", "Restore a backup into a new cluster, or restore selected buckets or keys.")
+        var command = new Command(Name, "Restore a backup into a new cluster, or restore selected buckets or keys.")
         {
             restore._folder,
         };

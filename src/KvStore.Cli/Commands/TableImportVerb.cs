@@ -20,7 +20,8 @@ internal sealed class TableImportVerb(
     public async Task<int> Run(TableInput input, string name)
     {
         var clock = Stopwatch.StartNew();
-        using var cluster = await TableClient.Open(context, bulk.Timeout);
+        using var grace = new GracePeriod(context.Cancelled);
+        using var cluster = await TableClient.Open(context with { Cancelled = grace.Ended }, bulk.Timeout);
         var plan = await Check(cluster, input, name);
         TableImportRun? run = null;
         if (!isDryRun)
@@ -28,6 +29,7 @@ internal sealed class TableImportVerb(
             if (asks) await ConfirmOverwrite(plan);
             using var folder = WorkFolder.OfImport(new { content = input.Hashes(), options, cluster.Cluster, plan.Refused });
             var saved = folder.Load<TableImportPosition>(bulk.Unfinished, $"an earlier import of {name}");
+            if (saved is null && bulk.Unfinished != ResumeMode.Restart) RefuseUnfinishedTables(plan);
             run = new TableImportRun(plan, cluster, folder, options.KeepsExisting);
             try
             {
@@ -41,8 +43,18 @@ internal sealed class TableImportVerb(
                     + "and possibly more. Run the same command with --resume to continue.");
             }
         }
-        Report(plan, run?.Place, Math.Round(clock.Elapsed.TotalSeconds, 1));
-        return ImportOutput.ExitCodeAfter(run?.Place.Unsure ?? 0, "item");
+        Report(plan, run, Math.Round(clock.Elapsed.TotalSeconds, 1));
+        return run is null ? ExitCode.Done : ImportOutput.ExitCodeAfter(run.Doubts, "item");
+    }
+
+    /// <summary>This import would activate a table that lacks the items of another.</summary>
+    private static void RefuseUnfinishedTables(TableImportPlan plan)
+    {
+        if (plan.Tables.Find(table => table.IsCreating) is not { } unfinished) return;
+        throw new CliException(
+            ExitCode.Failed,
+            $"another import or a restore has not finished table '{unfinished.Name}'; nothing was written. Finish that first, "
+            + "or add --restart to write these items and activate the table.");
     }
 
     private static string? ReasonOf(Exception problem) => problem is CliException refusal
@@ -70,7 +82,8 @@ internal sealed class TableImportVerb(
             diagnostics = await plan.Check(progress, item => HttpVerb.Remark($"skipping {item}"), context.Cancelled);
         ImportOutput.PrintFindings(diagnostics, name, options.SkipsRefused, "items");
         // An empty batch checks the account's rights before anything is written.
-        foreach (var table in plan.Tables.Where(table => table.Definition is null)) await cluster.Write(table, [], false);
+        foreach (var table in plan.Tables.Where(table => table.Definition is null))
+            await cluster.Write(table, [], keepsExisting: false, table.IsCreating);
         var tables = existing.Union(plan.Tables.Select(table => table.Name)).Count();
         if (tables > TableLimits.Tables)
             throw new CliException(
@@ -83,9 +96,10 @@ internal sealed class TableImportVerb(
         return plan;
     }
 
-    /// <summary>Prints the result. <c>end</c> is null for a dry run.</summary>
-    private void Report(TableImportPlan plan, TableImportPosition? end, double seconds)
+    /// <summary>Prints the result. <c>run</c> is null for a dry run.</summary>
+    private void Report(TableImportPlan plan, TableImportRun? run, double seconds)
     {
+        var end = run?.Place;
         var created = plan.Tables.Where(table => table.Definition is not null).Select(table => table.Name).ToList();
         if (context.WantsJson)
         {
@@ -97,6 +111,7 @@ internal sealed class TableImportVerb(
                 tables = plan.Tables.Count,
                 created,
                 kept = end?.Kept,
+                in_doubt = run?.Doubts.Written + run?.Doubts.Kept,
                 repeated = plan.Repeated,
                 filtered = plan.Filtered,
                 refused = plan.Refused,

@@ -12,23 +12,17 @@ namespace KvStore.Cli.Exports;
 /// <summary>
 /// Writes the keys of a validated file. Invariants: (1) the session is on disk before the first write; (2) the saved progress
 /// counts only writes that the cluster has acknowledged; (3) a key that an earlier run may have written does not replace a
-/// later value.
+/// later value; (4) such a key is added to <see cref="Doubts"/> if the cluster does not show its history.
 /// </summary>
 internal sealed class Import(ImportPlan plan, Ring ring, ClusterWriter cluster, WorkFolder folder, ImportPosition start)
 {
     /// <summary>The approximate memory of a key in flight, besides its bytes.</summary>
     private const int KeyOverhead = 400;
 
-    /// <summary>
-    /// A tombstone is reaped after an exchange and a later reap pass. By default each runs every ten minutes, so both rarely fall
-    /// into this time.
-    /// </summary>
-    private const long ReapedAfterMilliseconds = 30_000;
+    /// <summary>Allows two full groups in flight. All keys in flight are in doubt if the process is killed.</summary>
+    private const long LeastKeyWeight = RequestWindow<int>.MaxBytes / (2 * ImportBatches.GroupKeys);
 
-    private readonly long _sentEarlier = start.Sent;
-
-    private readonly bool _leavesAbsent =
-        !start.AddsAbsent && plan.Now - Math.Max(start.Began, start.SentSince) >= ReapedAfterMilliseconds;
+    private bool _isInsideKey;
 
     private ImportBatches Batches => field ??= new(ring, cluster.WriteBatch, areSorted: Place.Sorted is not null);
 
@@ -36,23 +30,29 @@ internal sealed class Import(ImportPlan plan, Ring ring, ClusterWriter cluster, 
 
     public ImportPosition Place { get; private set; } = start;
 
-    public async Task Run(int? rate, CancellationToken cancelled)
+    public ImportDoubts Doubts { get; } = new(folder);
+
+    /// <summary>Writes the remaining keys, and saves the progress.</summary>
+    /// <param name="rate">The limit on keys per second, or null.</param>
+    /// <param name="stop">Ends the run once the keys that it has begun are written.</param>
+    public async Task Run(int? rate, CancellationToken stop)
     {
         // The order must stay once a key may have been sent.
-        if (Place is { Done: 0, Sent: 0 }) Place = Place with { Sorted = rate is null ? BucketsToSort() : null };
+        if (Place is { Done: 0, Sent: 0 })
+        {
+            Place = Place with { Sorted = rate is null ? BucketsToSort() : null };
+            Doubts.Clear();
+        }
         folder.Save(Place);
-        var limit = new SendLimit(Place.Done, Place.Sent, SaveSent);
+        var limit = new SendLimit(Place.Done, Place.Sent, rate, SaveSent);
         try
         {
-            await WriteAll(limit, rate, cancelled);
+            await WriteAll(limit, rate, stop);
         }
-        catch (Exception problem) when (TransferAbortedException.ReasonOf(problem) is not null)
+        finally
         {
             SaveSent(limit.Exact);
-            throw;
         }
-        if (Place.Absent.Count > 0) folder.Save(Place.ForAbsentKeys());
-        else folder.Finish();
     }
 
     private void SaveSent(long sent)
@@ -61,7 +61,7 @@ internal sealed class Import(ImportPlan plan, Ring ring, ClusterWriter cluster, 
         folder.Save(Place);
     }
 
-    private async Task WriteAll(SendLimit limit, int? rate, CancellationToken cancelled)
+    private async Task WriteAll(SendLimit limit, int? rate, CancellationToken stop)
     {
         using var progress = new ProgressLine();
         var writes = new RequestWindow<Written>(rate, result =>
@@ -73,33 +73,58 @@ internal sealed class Import(ImportPlan plan, Ring ring, ClusterWriter cluster, 
                     $"importing: {Place.Done:N0} of {plan.Keys:N0} keys{(result.IsLast ? "" : $", {result.Values:N0} members")}");
             return Task.CompletedTask;
         });
-        var (done, last) = (Place.Done, Task.FromResult(default(Written)));
+        var remaining = Remaining(Entries(progress, stop), stop);
+        await writes.FinishAfter(StartAll(writes, remaining, limit, isPaced: rate is not null));
+    }
+
+    private async Task StartAll(RequestWindow<Written> writes, IEnumerable<ImportEntry> entries, SendLimit limit, bool isPaced)
+    {
+        var last = Task.FromResult(default(Written));
         var (group, groupBytes) = (new List<ImportEntry>(), 0L);
-        foreach (var entry in Entries(progress, cancelled).SkipWhile(entry => !entry.IsFirst || done-- > 0))
+        foreach (var entry in entries)
         {
-            if (Place.AddsAbsent && entry.IsFirst && !limit.IsNextRepeated) break;
             var bytes = entry.Bytes;
             if (!limit.IsNextRepeated && entry.IsSmall && IsBatched(BucketOf(entry)))
             {
                 if (Place.Sorted is not null && EndsRange(group, entry)) await StartGroup();
                 group.Add(entry);
                 groupBytes += bytes + entry.Rows[0].Key.Length;
-                if (rate is not null || group.Count == ImportBatches.GroupKeys || groupBytes >= ImportBatches.GroupBytes)
+                if (isPaced || group.Count == ImportBatches.GroupKeys || groupBytes >= ImportBatches.GroupBytes)
                     await StartGroup();
                 continue;
             }
             await StartGroup();
-            await writes.Start(bytes, () => last = entry.IsFirst ? WriteFirst(entry, limit) : WriteAfter(last, entry), cancelled);
+            await writes.Start(
+                bytes, () => last = entry.IsFirst ? WriteFirst(entry, limit) : WriteAfter(last, entry), CancellationToken.None);
         }
         await StartGroup();
-        await writes.Finish();
 
         async Task StartGroup()
         {
-            if (group.Count > 0)
-                await writes.Start(groupBytes + (KeyOverhead * group.Count), () => Write(group, limit), cancelled);
+            var weight = Math.Max(groupBytes + (KeyOverhead * group.Count), LeastKeyWeight * group.Count);
+            if (group.Count > 0) await writes.Start(weight, () => Write(group, limit), CancellationToken.None);
             (group, groupBytes) = ([], 0);
         }
+    }
+
+    private IEnumerable<ImportEntry> Remaining(IEnumerable<ImportEntry> entries, CancellationToken stop)
+    {
+        var done = Place.Done;
+        var begun = 0L;
+        foreach (var entry in entries)
+        {
+            StopBetweenKeys(stop);
+            if (entry.IsFirst) begun++;
+            if (begun <= done) continue;
+            _isInsideKey = !entry.IsLast;
+            yield return entry;
+        }
+    }
+
+    /// <summary>A collection that lacks parts would be unusable until the import is resumed.</summary>
+    private void StopBetweenKeys(CancellationToken stop)
+    {
+        if (!_isInsideKey) stop.ThrowIfCancellationRequested();
     }
 
     private string[]? BucketsToSort()
@@ -108,14 +133,14 @@ internal sealed class Import(ImportPlan plan, Ring ring, ClusterWriter cluster, 
         return names.Length > 0 && ImportOrder.Suits(plan, ring) ? names : null;
     }
 
-    private IEnumerable<ImportEntry> Entries(ProgressLine progress, CancellationToken cancelled)
+    private IEnumerable<ImportEntry> Entries(ProgressLine progress, CancellationToken stop)
     {
         if (Place.Sorted is not { } names) return plan.Entries(Place.Began);
         var read = 0L;
         return new ImportOrder(ring, [.. names.Select(name => ring.Buckets.Find(BucketName.Create(name))!)])
             .Sort(plan.Entries(Place.Began), () =>
             {
-                cancelled.ThrowIfCancellationRequested();
+                StopBetweenKeys(stop);
                 if (++read <= plan.Keys && progress.IsDue) progress.Show($"sorting: {read:N0} of {plan.Keys:N0} keys");
             });
     }
@@ -130,10 +155,7 @@ internal sealed class Import(ImportPlan plan, Ring ring, ClusterWriter cluster, 
         Rows = Place.Rows + result.Values,
         Expired = Place.Expired + result.Expired,
         Kept = Place.Kept + result.Kept,
-        Unsure = Place.Unsure + result.Unsure,
         Deleted = Place.Deleted + result.Deleted,
-        Absent = result.IsAbsent ? Place.Absent.With(Place.Done) : Place.Absent,
-        SentSince = Place.Done >= _sentEarlier ? plan.Now : Place.SentSince,
     };
 
     /// <summary>
@@ -176,16 +198,20 @@ internal sealed class Import(ImportPlan plan, Ring ring, ClusterWriter cluster, 
         if (history == KeyHistory.Unchanged) return await Write(entry, cluster);
         if (LivingRows(entry).Count == 0) return new Written(entry.IsLast, Expired: 1);
         if (history == KeyHistory.Deleted) return Written.OfDeleted(entry);
-        if (history == KeyHistory.Absent)
-            return _leavesAbsent ? new Written(entry.IsLast, Kept: 1) { IsAbsent = true } : await WriteAbsent(entry);
+        if (history == KeyHistory.Absent) return await WriteAbsent(entry);
         var written = await Write(entry, Keeping);
         if (written.Kept == 0) return written;
         if (await cluster.Holds(BucketOf(entry), entry)) return new Written(entry.IsLast, Keys: 1, entry.Rows.Count);
-        return written with { Unsure = history == KeyHistory.Unknown ? 1 : 0 };
+        if (history == KeyHistory.Unknown) Doubts.AddKept(NameOf(entry));
+        return written;
     }
 
+    private static object NameOf(ImportEntry entry) => new { bucket = entry.Bucket.Value, key = $"{entry.Rows[0].Key}" };
+
+    /// <summary>Writes a key that was either never written, or deleted without a trace.</summary>
     private async Task<Written> WriteAbsent(ImportEntry entry)
     {
+        Doubts.AddWritten(NameOf(entry));
         var bucket = BucketOf(entry);
         if (bucket.IsStrong) return await Write(entry, Keeping);
         var written = await Write(entry, cluster);
@@ -224,11 +250,7 @@ internal sealed class Import(ImportPlan plan, Ring ring, ClusterWriter cluster, 
     /// <summary>The outcome for a group of keys, or the cumulative one for a key up to one of its entries.</summary>
     private readonly record struct Written(bool IsLast, long Keys = 0, long Values = 0, long Expired = 0, long Kept = 0)
     {
-        public long Unsure { get; init; }
-
         public long Deleted { get; init; }
-
-        public bool IsAbsent { get; init; }
 
         public WrittenMembers Members { get; init; }
 

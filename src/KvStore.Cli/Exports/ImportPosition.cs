@@ -17,36 +17,12 @@ internal sealed record ImportPosition(ulong Session, long Began, long Keys, long
     /// <summary>The <see cref="SendLimit"/>, as a number of keys in the order of writing.</summary>
     public long Sent { get; init; }
 
-    /// <summary>The number of kept keys whose value may be from before the import.</summary>
-    public long Unsure { get; init; }
-
     /// <summary>The number of kept keys that a client has deleted, or has replaced between two parts.</summary>
     public long Deleted { get; init; }
 
-    /// <summary>The kept keys that are absent, and that a client may have deleted.</summary>
-    public AbsentKeys Absent { get; init; }
-
-    /// <summary>The time since which the keys after <see cref="Done"/> may have been sent, in Unix milliseconds.</summary>
-    public long SentSince { get; init; }
-
-    /// <summary>Whether this run writes the absent keys that another has left out. It ends at <see cref="Sent"/>.</summary>
-    public bool AddsAbsent { get; init; }
-
-    /// <summary>The number of keys before the first of those absent keys.</summary>
-    public long Skipped { get; init; }
-
     /// <summary>The number of keys, in the order of writing, that are fully processed.</summary>
-    public long Done => Skipped + Keys + Expired + Kept;
-
-    public ImportPosition ForAbsentKeys() =>
-        new(Session, Began, 0, 0, 0, 0) { Sorted = Sorted, Skipped = Absent.From, Sent = Absent.Until, AddsAbsent = true };
+    public long Done => Keys + Expired + Kept;
 
     public static ImportPosition Beginning(long now) =>
         new(BitConverter.ToUInt64(RandomNumberGenerator.GetBytes(sizeof(ulong))) | 1, now, 0, 0, 0, 0);
-}
-
-/// <summary>The number of some keys, and the range in the order of writing that contains them.</summary>
-internal readonly record struct AbsentKeys(long Count, long From, long Until)
-{
-    public AbsentKeys With(long index) => new(Count + 1, Count == 0 ? index : From, index + 1);
 }

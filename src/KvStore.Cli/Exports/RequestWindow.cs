@@ -37,6 +37,21 @@ internal sealed class RequestWindow<T>(int? rate, Func<T, Task> take)
         while (_open.Count > 0) await TakeFirst();
     }
 
+    /// <summary>Waits for a task that starts requests, and then for those requests, even if the task was canceled.</summary>
+    public async Task FinishAfter(Task starting)
+    {
+        try
+        {
+            await starting;
+        }
+        catch (OperationCanceledException)
+        {
+            await Finish();
+            throw;
+        }
+        await Finish();
+    }
+
     private async Task Enqueue(long bytes, Task<T> result, CancellationToken cancelled)
     {
         await Start(bytes, () => result, cancelled);
@@ -45,8 +60,9 @@ internal sealed class RequestWindow<T>(int? rate, Func<T, Task> take)
 
     private async Task TakeFirst()
     {
-        var (result, bytes) = _open.Dequeue();
-        _bytes -= bytes;
-        await take(await result);
+        // A failed request stays first, so that no later result is delivered in its place.
+        var result = await _open.Peek().Result;
+        _bytes -= _open.Dequeue().Bytes;
+        await take(result);
     }
 }

@@ -6,11 +6,12 @@ namespace KvStore.Cli.Exports;
 /// </summary>
 /// <param name="done">The number that earlier runs have finished.</param>
 /// <param name="earlier">The bound that earlier runs have saved.</param>
+/// <param name="rate">The limit on keys or items per second, or null.</param>
 /// <param name="save">Saves a new bound durably.</param>
-internal sealed class SendLimit(long done, long earlier, Action<long> save)
+internal sealed class SendLimit(long done, long earlier, int? rate, Action<long> save)
 {
-    /// <summary>The bound runs ahead by this many requests, because saving it syncs the disk.</summary>
-    private const int RequestsAhead = 8, MinAhead = 1024;
+    /// <summary>Saving the bound syncs the disk, so it runs ahead: with a rate, by at most a tenth of a second.</summary>
+    private const int Ahead = 256, AheadOfBatches = ImportBatches.GroupKeys;
 
     private readonly long _earlier = earlier;
     private long _saved = earlier;
@@ -26,7 +27,8 @@ internal sealed class SendLimit(long done, long earlier, Action<long> save)
     {
         _started += count;
         if (_started <= _saved) return;
-        _saved = _started + Math.Max(MinAhead, RequestsAhead * count);
+        var ahead = count > Ahead ? AheadOfBatches : Ahead;
+        _saved = _started + Math.Min(ahead, rate / 10 ?? ahead);
         save(_saved);
     }
 }

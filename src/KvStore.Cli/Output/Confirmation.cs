@@ -16,7 +16,10 @@ internal static class Confirmation
     public static async Task<bool> IsGiven(CancellationToken cancelled)
     {
         await Console.Error.WriteAsync("To continue, type: yes\n> ");
-        return (await Console.In.ReadLineAsync(cancelled))?.Trim() == "yes";
+
+        // The console's own asynchronous read blocks, and ignores the token.
+        var line = await Task.Run(Console.In.ReadLine, cancelled).WaitAsync(cancelled);
+        return line?.Trim() == "yes";
     }
 
     /// <exception cref="CliException">The user has declined.</exception>

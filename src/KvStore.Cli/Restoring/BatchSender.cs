@@ -39,11 +39,23 @@ internal sealed class BatchSender(MergedBackup backup, TargetCluster target, Res
 
     /// <param name="parts">The parts to send, ordered by partition.</param>
     /// <param name="reached">Called after each batch with the partition before which everything is acknowledged.</param>
+    /// <param name="stop">Ends the operation after the partition that it has begun.</param>
     /// <param name="cancelled">Cancels the operation.</param>
-    public async Task Send(IEnumerable<BackupPart> parts, Func<PartitionId, Task> reached, CancellationToken cancelled)
+    /// <returns>The first partition of which nothing was sent, or null if all were.</returns>
+    public async Task<PartitionId?> Send(
+        IEnumerable<BackupPart> parts, Func<PartitionId, Task> reached, CancellationToken stop, CancellationToken cancelled)
     {
+        PartitionId? begun = null;
+        PartitionId? unsent = null;
         foreach (var part in parts)
         {
+            var isBetweenPartitions = begun is not null && begun != part.Partition;
+            if (isBetweenPartitions && stop.IsCancellationRequested)
+            {
+                unsent = part.Partition;
+                break;
+            }
+            begun = part.Partition;
             var keys = backup.Read(part).Keys.Where(key => SavedJournal.LayoutIn(key) is null);
             var bucket = selection.TargetOf(part.Bucket.Name);
             // In an empty cluster, batches are as large as possible, because each becomes a table.
@@ -55,6 +67,7 @@ internal sealed class BatchSender(MergedBackup backup, TargetCluster target, Res
             }
         }
         while (_sent.Count > 0) await reached(await EndOldest());
+        return unsent;
     }
 
     /// <summary>Writes a batch. The parts of an object are written sequentially, and its key is counted once.</summary>

@@ -19,6 +19,9 @@ internal sealed record RemainingWork(int From, RestoreScope? Scope, bool HasGaps
 
     /// <inheritdoc cref="RestoreMarker.TablesUntil"/>
     public long TablesUntil { get; init; }
+
+    /// <summary>Whether an interrupted run may have written some of these keys, which clients may have deleted since.</summary>
+    public bool MayUndoDeletes { get; init; }
 }
 
 /// <summary>
@@ -49,7 +52,13 @@ internal sealed class EarlierRestore(
         var isFinished = marker.Next == SavedRing.PartitionCount;
         var fillsGaps = marker.HasGaps && !request.AcceptsRisk;
         var work = fillsGaps ? await FillGaps(marker, isFinished) : await Continue(marker, isFinished);
-        return work with { IsRepeat = isFinished || marker.IsRepeat, TablesUntil = marker.TablesUntil };
+        var continuesExactly = marker.IsExact && work.From == marker.Next;
+        return work with
+        {
+            IsRepeat = isFinished || marker.IsRepeat,
+            TablesUntil = marker.TablesUntil,
+            MayUndoDeletes = !isFinished && !continuesExactly,
+        };
     }
 
     /// <summary>A key that was left out cannot be told from one that a client has deleted, so all are sent again.</summary>

@@ -25,6 +25,9 @@ internal sealed record RestoreMarker(string Cluster, string Backup, RingEpoch Ep
     /// <inheritdoc cref="RestoreSelection.IsRepeat"/>
     public bool IsRepeat { get; init; }
 
+    /// <summary>Whether no run has sent a key of the partition <see cref="Next"/> or of a later one.</summary>
+    public bool IsExact { get; init; }
+
     /// <summary>When the newest restored table was created, by the cluster's clock in Unix milliseconds; 0 if unknown.</summary>
     public long TablesUntil { get; init; }
 

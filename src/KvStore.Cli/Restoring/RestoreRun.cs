@@ -1,4 +1,6 @@
 using System.Diagnostics;
+using KvStore.Cli.Commands;
+using KvStore.Cli.Exports;
 using KvStore.Cli.Nodes;
 using KvStore.Cli.Output;
 using KvStore.Core.Buckets;
@@ -73,6 +75,10 @@ internal sealed class RestoreRun(SavedCluster saved, TargetCluster target, Resto
         await checks.CheckTableCount(survey.Tables);
         report.SpaceWarnings = await checks.CheckSpace(changedRing, parts, backup, survey);
         report.ShowPlan(state.Ring.Cluster, request);
+        if (_work.MayUndoDeletes)
+            HttpVerb.Remark(
+                $"warning: the interrupted restore may have written keys of partitions {plan.From} to "
+                + $"{Manifest.Ring.PartitionCount - 1}. Those that clients have deleted since are restored again.");
         if (request.IsDryRun)
         {
             report.Planned();
@@ -80,7 +86,8 @@ internal sealed class RestoreRun(SavedCluster saved, TargetCluster target, Resto
         }
         // The cluster may be in use by now. A script that repeats a full restore has no --yes, and must not wait.
         var repeatsFinishedRestore = state.HasKeys && state.Note?.Next == Manifest.Ring.PartitionCount;
-        var needsConfirmation = !Selection.IsWhole || (repeatsFinishedRestore && Confirmation.IsAtTerminal);
+        var mayUndoDeletes = repeatsFinishedRestore || _work.MayUndoDeletes;
+        var needsConfirmation = !Selection.IsWhole || (mayUndoDeletes && Confirmation.IsAtTerminal);
         if (needsConfirmation && !request.IsConfirmed) await Confirmation.Require(context.Cancelled);
         // Clients may have written while the user read the plan.
         if (!request.IsConfirmed) await CheckEmpty(survey, state.Ring);
@@ -228,7 +235,7 @@ internal sealed class RestoreRun(SavedCluster saved, TargetCluster target, Resto
             IsRepeat = _work.IsRepeat,
             TablesUntil = _work.TablesUntil,
         };
-        await Save(note);
+        await Save(note, context.Cancelled);
         foreach (var name in plan.Buckets.Where(_ => Selection.TakesEveryKey).Select(one => Selection.TargetOf(one.Name)))
         {
             foreach (var batch in VersionFloors.Batches(ring, name, target.Time))
@@ -255,26 +262,37 @@ internal sealed class RestoreRun(SavedCluster saved, TargetCluster target, Resto
         var sender = new BatchSender(backup, target, Selection, request.Replaces);
         if (items.All > 0) sender.Done[TableBucket.Name] = items;
         var sinceSaved = Stopwatch.StartNew();
-        await sender.Send(parts, async reached =>
+        using var grace = new GracePeriod(context.Cancelled);
+        var unsent = await sender.Send(parts, async reached =>
         {
             if (reached.Value > note.Next && (reached.Value >= 4 * note.Next || sinceSaved.Elapsed >= SaveInterval))
             {
-                await Save(note = note with { Next = reached.Value });
+                await Save(note = note with { Next = reached.Value }, grace.Ended);
                 sinceSaved.Restart();
             }
             if (progress.IsDue)
                 progress.Show($"restoring: {sender.Done.Values.Sum(outcomes => outcomes.All)} of {survey.Keys} keys");
-        }, context.Cancelled);
-        await CheckNotEmptied(plan, ring.Epoch);
+        }, context.Cancelled, grace.Ended);
+        if (unsent is { } next)
+        {
+            await Save(note with { Next = next.Value, IsExact = !_work.MayUndoDeletes }, grace.Ended);
+            throw new OperationCanceledException(context.Cancelled);
+        }
+        await Finish(plan, note, ring.Epoch, grace.Ended);
+        return sender.Done;
+    }
+
+    private async Task Finish(RestorePlan plan, RestoreMarker note, RingEpoch began, CancellationToken cancelled)
+    {
+        await CheckNotEmptied(plan, began, cancelled);
         foreach (var bucket in plan.Limited)
         {
-            var latest = (await target.Describe(whole: false, context.Cancelled)).Ring;
+            var latest = (await target.Describe(whole: false, cancelled)).Ring;
             var limit = RestorePlan.LimitOf(latest.Buckets.Find(bucket.Name) ?? bucket, bucket.MaxBytes, bucket.WhenFull);
             if (latest.Level >= ClusterVersion.V6) limit = limit with { EvictBy = bucket.EvictBy };
-            await target.Change(limit, context.Cancelled);
+            await target.Change(limit, cancelled);
         }
-        await Save(note with { Next = Manifest.Ring.PartitionCount });
-        return sender.Done;
+        await Save(note with { Next = Manifest.Ring.PartitionCount }, cancelled);
     }
 
     /// <summary>A client may have begun to write. From cluster version 6 the nodes check this, and pause writes for it.</summary>
@@ -289,15 +307,15 @@ internal sealed class RestoreRun(SavedCluster saved, TargetCluster target, Resto
                 ExitCode.Failed, $"a client has written to bucket '{bucket}' meanwhile. Stop the clients, and empty it first.");
     }
 
-    private async Task CheckNotEmptied(RestorePlan plan, RingEpoch since)
+    private async Task CheckNotEmptied(RestorePlan plan, RingEpoch since, CancellationToken cancelled)
     {
-        var buckets = (await target.Describe(whole: false, context.Cancelled)).Ring.Buckets;
+        var buckets = (await target.Describe(whole: false, cancelled)).Ring.Buckets;
         var written = plan.Buckets.Where(bucket => !Selection.SkipsKeysOf(bucket)).Select(one => Selection.TargetOf(one.Name));
         var emptied = written.Where(name => !buckets.Admits(name, since)).ToList();
         if (emptied.Count > 0)
             throw new CliException(ExitCode.Failed, $"bucket '{emptied[0]}' was emptied or dropped meanwhile.");
     }
 
-    private Task Save(RestoreMarker note) =>
-        Selection.IsWhole ? target.Write(RestoreBucket.Name, note.ToBatch(), context.Cancelled) : Task.CompletedTask;
+    private Task Save(RestoreMarker note, CancellationToken cancelled) =>
+        Selection.IsWhole ? target.Write(RestoreBucket.Name, note.ToBatch(), cancelled) : Task.CompletedTask;
 }

@@ -37,11 +37,15 @@ internal sealed class TableClient(FailoverClient nodes, CancellationToken cancel
     public async Task<JsonElement> Describe(string table) => (await Send(HttpMethod.Get, PathOf(table))).GetProperty("table");
 
     /// <summary>Creates a table unless it exists, and returns its description.</summary>
-    public async Task<JsonElement> Create(string table, JsonElement definition, bool isDryRun)
-    {
-        var body = System.Text.Encoding.UTF8.GetBytes(definition.GetRawText());
-        return (await Send(HttpMethod.Put, PathOf(table) + (isDryRun ? "?dry_run=true" : ""), body)).GetProperty("table");
-    }
+    public Task<JsonElement> Create(string table, JsonElement definition, bool isDryRun) =>
+        Put(table, definition, isDryRun ? "?dry_run=true" : "");
+
+    /// <summary>Like <see cref="Create"/>. From cluster version 7, the table is CREATING until <see cref="Activate"/>.</summary>
+    public Task<JsonElement> CreateForImport(string table, JsonElement definition) =>
+        Put(table, definition, nodes.Status.Number("level") >= Core.Placement.ClusterVersion.V7 ? "?creating=true" : "");
+
+    public Task Activate(string table) =>
+        Send(HttpMethod.Post, $"{PathOf(table)}/items?activate=true", """{"items":[]}"""u8.ToArray());
 
     /// <summary>Reads a page with a consistent read. <c>Next</c> is empty after the last page.</summary>
     public async Task<(List<JsonElement> Items, string Next)> Scan(string table, string after, int limit)
@@ -51,9 +55,11 @@ internal sealed class TableClient(FailoverClient nodes, CancellationToken cancel
     }
 
     /// <summary>Puts items, given as JSON, and returns how many were kept instead, and how many of those were equal.</summary>
-    public async Task<(int Kept, int Equal)> Write(TargetTable table, IEnumerable<string> items, bool keepsExisting)
+    public async Task<(int Kept, int Equal)> Write(
+        TargetTable table, IEnumerable<string> items, bool keepsExisting, bool isCreating)
     {
-        var path = $"{PathOf(table.Name)}/items?keep_existing={keepsExisting}&allow_unindexed={table.Unindexed > 0}";
+        var path = $"{PathOf(table.Name)}/items?keep_existing={keepsExisting}&allow_unindexed={table.Unindexed > 0}"
+            + (isCreating ? "&creating=true" : "");
         var body = System.Text.Encoding.UTF8.GetBytes($"{{\"items\":[{string.Join(',', items)}]}}");
         var reply = await Send(HttpMethod.Post, path, body);
         return (reply.Number("kept"), reply.Number("kept_equal"));
@@ -62,6 +68,12 @@ internal sealed class TableClient(FailoverClient nodes, CancellationToken cancel
     public void Dispose() => nodes.Dispose();
 
     private static string PathOf(string table) => $"/{Uri.EscapeDataString(table)}";
+
+    private async Task<JsonElement> Put(string table, JsonElement definition, string query)
+    {
+        var body = System.Text.Encoding.UTF8.GetBytes(definition.GetRawText());
+        return (await Send(HttpMethod.Put, PathOf(table) + query, body)).GetProperty("table");
+    }
 
     private async Task<JsonElement> Send(HttpMethod method, string path, byte[]? body = null)
     {

@@ -15,16 +15,22 @@ internal sealed record TargetTable(string Name, TableDefinition Schema, JsonElem
     /// <summary>The number of items that do not fit an index. An item that is older than its index need not.</summary>
     public long Unindexed { get; set; }
 
+    /// <summary>Whether it exists, and an import or a restore has yet to finish it.</summary>
+    public bool IsCreating { get; private init; }
+
+    public static bool IsCreatingIn(JsonElement description) => Json.Text(description, "TableStatus") == "CREATING";
+
     /// <summary>Finds a table, or has the cluster check the definition of a missing one. It changes nothing.</summary>
     /// <exception cref="CliException">The table cannot take the items.</exception>
     public static async Task<TargetTable> Resolve(TableClient cluster, string name, bool exists, JsonElement? definition)
     {
         if (exists)
         {
-            var schema = SchemaOf(await cluster.Describe(name))!;
+            var description = await cluster.Describe(name);
+            var schema = SchemaOf(description)!;
             return definition is { } given && SchemaOf(given) is { } wanted && wanted.Key != schema.Key
                 ? throw Refused($"table '{name}' exists with another key", "Delete it first, or name another table with --into.")
-                : new TargetTable(name, schema, null);
+                : new TargetTable(name, schema, null) { IsCreating = IsCreatingIn(description) };
         }
         if (definition is not { } created)
             throw Refused(

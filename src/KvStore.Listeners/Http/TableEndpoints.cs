@@ -171,6 +171,13 @@ internal sealed class TableEndpoints(KvNode node, ITableService tables, TableImp
     {
         var (wanted, isDryRun) = (TableDocument.Parse(name, json, protection), Flag(request, "dry_run"));
         if (!VersionGate.IsOpen(node.Ring)) throw TableFailures.NotServing(node.Ring);
+        if (Flag(request, "creating"))
+        {
+            // Nodes of release 0.5.0 would serve the table regardless.
+            if (node.Ring.Level < ClusterVersion.V7)
+                throw TableException.Validation("'creating' needs cluster version 7. Finish the upgrade of all nodes");
+            wanted = wanted with { Status = TableStatus.Creating };
+        }
         var existing = await Find(name);
         if (existing?.Status == TableStatus.Deleting) throw TableFailures.BeingDeleted(name);
         if (existing is not null && existing.Key != wanted.Key)
@@ -199,10 +206,15 @@ internal sealed class TableEndpoints(KvNode node, ITableService tables, TableImp
         var (keepsExisting, allowsUnindexed) = (Flag(request, "keep_existing"), Flag(request, "allow_unindexed"));
         if (allowsUnindexed && RequestAccess.Of(request).Login.Refusal(Access.ToTable(Role.Admin, name)) is { } refusal)
             return AccessMiddleware.Denied(refusal);
+        var activates = Flag(request, "activate");
+        var isCreating = activates || Flag(request, "creating");
+        var creation = Access.ToTable(Role.Admin, name, NamedCommand.CreateTable);
+        if (isCreating && RequestAccess.Of(request).Login.Refusal(creation) is { } denial) return AccessMiddleware.Denied(denial);
         Batch.Validate(json);
         var items = json.Elements("items").ConvertAll(JsonValueReader.ReadItem);
         if (!MayHaveTables) throw new TableException(TableError.TableNotFound);
-        var (kept, equal) = await import.Write(name, items, keepsExisting, checksIndexes: !allowsUnindexed);
+        var (kept, equal) = await import.Write(name, items, keepsExisting, checksIndexes: !allowsUnindexed, isCreating);
+        if (activates) await import.Activate(name);
         return Results.Json(new { schema = 1, outcome = "done", written = items.Count - kept, kept, kept_equal = equal });
     });
 

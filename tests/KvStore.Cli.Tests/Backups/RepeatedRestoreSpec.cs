@@ -26,6 +26,23 @@ public sealed class RepeatedRestoreSpec
         await node.Says(restore, "already; nothing was changed");
     }
 
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task A_resumed_restore_warns_of_deleted_keys_unless_its_progress_is_exact(bool isExact)
+    {
+        await using var node = await CommandNode.Start();
+        var restore = await RestoreTwoBuckets(node);
+        using var target = await node.AsTarget();
+        var state = await target.Describe(whole: true, CancellationToken.None);
+        var marker = state.Note! with { Next = 1, IsExact = isExact, Epoch = state.Ring.Epoch };
+        await target.Write(RestoreBucket.Name, marker.ToBatch(), CancellationToken.None);
+
+        var report = await node.Kv(restore);
+
+        Assert.Equal(!isExact, report.Contains("Those that clients have deleted since", StringComparison.Ordinal));
+    }
+
     [Fact]
     public async Task A_bucket_that_exists_keeps_its_size_limit_and_a_dropped_one_gets_that_of_the_backup()
     {

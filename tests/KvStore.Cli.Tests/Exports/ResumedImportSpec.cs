@@ -1,9 +1,14 @@
+using System.Globalization;
 using System.Text;
+using System.Text.Json;
 using KvStore.Cli.Backups;
 using KvStore.Cli.Commands;
 using KvStore.Cli.Nodes;
 using KvStore.Cli.Output;
 using KvStore.Cli.TableFiles;
+using KvStore.Tables.Definitions;
+using KvStore.Tables.Errors;
+using KvStore.Tables.Requests;
 
 namespace KvStore.Cli.Exports;
 
@@ -53,7 +58,7 @@ public sealed class ResumedImportSpec
     [Theory]
     [InlineData("siblings")]
     [InlineData("strong")]
-    public async Task Long_after_an_interruption_absent_keys_that_may_have_been_sent_need_a_second_resume(string policy)
+    public async Task After_a_kill_one_resume_writes_the_absent_keys_and_lists_those_that_may_have_been_sent(string policy)
     {
         await using var node = await CommandNode.Start(policy);
         string[] rows =
@@ -65,17 +70,71 @@ public sealed class ResumedImportSpec
         // A key whose tombstone has been reaped is like one that was never written.
         var resumed = await Import(node, rows, ImportPosition.Beginning(now: 1_000) with { Sent = 2 });
 
-        Assert.Equal(":0", node.Ask("default", "EXISTS text jobs"));
-        Assert.Equal((1, 2), (resumed.Keys, resumed.Absent.Count));
-        Assert.Equal(ExitCode.Unknown, ImportOutput.ExitCodeAfter(resumed));
-        Assert.Equal(":1", node.Ask("default", "DEL unsent"));
+        Assert.Equal(":3", node.Ask("default", "EXISTS text jobs unsent"));
+        Assert.Equal(3, resumed.Keys);
+        using var folder = FolderOf(node);
+        var doubts = new ImportDoubts(folder);
+        Assert.Equal(
+            ["""{"bucket":"default","key":"jobs"}""", """{"bucket":"default","key":"text"}"""],
+            File.ReadLines(doubts.WrittenPath).Order(StringComparer.Ordinal));
+        Assert.Equal(ExitCode.Done, ImportOutput.ExitCodeAfter(doubts, "key"));
+    }
 
-        var again = await Import(node, rows, Saved(node));
+    [Theory]
+    [InlineData("siblings", 400)]
+    [InlineData("siblings", 10_000)]
+    [InlineData("strong", 400)]
+    public async Task After_a_stop_no_key_is_in_doubt_and_deleted_keys_stay_deleted(string policy, int keys)
+    {
+        await using var node = await CommandNode.Start(policy);
+        var rows = Enumerable.Range(0, keys).Select(number => $$"""{"key":"k{{number}}","value":"imported"}""").ToList();
+        await Assert.ThrowsAsync<OperationCanceledException>(() => Import(node, rows, start: null, stopsEarly: true));
+        var stopped = Saved<ImportPosition>(node);
+        Assert.Equal(stopped.Sent, stopped.Done);
+        Assert.InRange(stopped.Done, 1, keys - 1);
+        string[] all = [.. Enumerable.Range(0, keys).Select(number => $"k{number}")];
+        Assert.Equal(stopped.Done, Sum("DEL"));
 
-        Assert.Equal(2, again.Keys);
-        Assert.Null(Saved(node));
-        Assert.Equal(":2", node.Ask("default", "EXISTS text jobs"));
-        Assert.Equal(":0", node.Ask("default", "EXISTS unsent"));
+        await Import(node, rows, stopped);
+
+        Assert.Equal(keys - stopped.Done, Sum("EXISTS"));
+        using var folder = FolderOf(node);
+        Assert.Equal(0, new ImportDoubts(folder).Written);
+
+        long Sum(string command) => all.Chunk(200)
+            .Sum(names => long.Parse(node.Send("default", [command, .. names])[1..], CultureInfo.InvariantCulture));
+    }
+
+    [Fact]
+    public async Task After_a_kill_an_item_that_may_have_been_deleted_is_listed()
+    {
+        await using var node = await CommandNode.Start();
+        await Put(node, "c", "old");
+        var tables = await FingerprintOf(node);
+
+        var resumed = await ImportItems(node, new TableImportPosition(tables, 0, 0) { Sent = 1 });
+
+        Assert.Equal(2, resumed.Written);
+        using var folder = FolderOf(node);
+        Assert.Equal(["""{"table":"orders","key":{"id":{"S":"a"}}}"""], File.ReadLines(new ImportDoubts(folder).WrittenPath));
+    }
+
+    [Fact]
+    public async Task A_new_table_is_not_usable_until_its_import_has_finished()
+    {
+        await using var node = await CommandNode.Start();
+        await Assert.ThrowsAsync<OperationCanceledException>(() => ImportItems(node, saved: null, stopsEarly: true));
+        var tables = node.Node.OpenTables(waitsForIndexes: false);
+        Assert.Equal(TableStatus.Creating, (await tables.FindTable("orders"))!.Status);
+        await Assert.ThrowsAsync<TableException>(() => tables.Scan(new ScanRequest("orders")));
+        await File.WriteAllTextAsync(node.PathOf("other.jsonl"), ItemOf("c", "other"));
+        await node.Refuses($"import {node.PathOf("other.jsonl")} --into orders", "has not finished table 'orders'");
+
+        await ImportItems(node, Saved<TableImportPosition>(node) with { Sent = 2 });
+
+        Assert.Equal(2, (await tables.Scan(new ScanRequest("orders") { IsConsistent = true })).Page.Items.Count);
+        using var folder = FolderOf(node);
+        Assert.Equal(0, new ImportDoubts(folder).Written);
     }
 
     [Fact]
@@ -93,26 +152,45 @@ public sealed class ResumedImportSpec
         Assert.Contains("later", await File.ReadAllTextAsync(node.PathOf("orders.jsonl")), StringComparison.Ordinal);
     }
 
-    private static async Task<ImportPosition> Import(CommandNode node, IEnumerable<string> rows, ImportPosition? start)
+    private static async Task<ImportPosition> Import(
+        CommandNode node, IEnumerable<string> rows, ImportPosition? start, bool stopsEarly = false)
     {
         await using var client = await DataAccess.Connect(node.AsContext(), ClusterReader.RequestTimeout);
         var ring = await client.GetRingAsync();
         using var file = new MemoryStream(Encoding.UTF8.GetBytes(string.Join('\n', rows)));
-        var plan = new ImportPlan(file, TestImport.Usual, ImportTarget.Of(ring, client.MaxValueBytes));
+        using var stop = new CancellationTokenSource();
+        using var folder = FolderOf(node);
+        Import? import = null;
+        var plan = new ImportPlan(file, TestImport.Usual, ImportTarget.Of(ring, client.MaxValueBytes) with { Clock = Now });
         ImportOutput.Check(plan, "the file", false, CancellationToken.None);
         start ??= ImportPosition.Beginning(plan.Now);
         var retries = new RetryPolicy(ClusterReader.RequestTimeout, CancellationToken.None);
         var writer = new ClusterWriter(client, retries, start.Session, false, isAdmin: true, CancellationToken.None);
-        using var folder = new WorkFolder(node.PathOf("progress"), advice: "");
-        var import = new Import(plan, ring, writer, folder, start);
-        await import.Run(rate: null, CancellationToken.None);
+        import = new Import(plan, ring, writer, folder, start);
+        await import.Run(rate: null, stop.Token);
         return import.Place;
+
+        // The import reads the clock for each key that it sends.
+        long Now()
+        {
+            if (stopsEarly && import?.Place.Sent > 0) stop.Cancel();
+            return client.WallMilliseconds;
+        }
     }
 
-    private static ImportPosition? Saved(CommandNode node)
+    private static WorkFolder FolderOf(CommandNode node) => new(node.PathOf("progress"), advice: "");
+
+    private static T Saved<T>(CommandNode node)
+        where T : class
     {
-        using var folder = new WorkFolder(node.PathOf("progress"), advice: "");
-        return folder.Load<ImportPosition>(ResumeMode.Resume, "the import");
+        using var folder = FolderOf(node);
+        return folder.Load<T>(ResumeMode.Resume, "the import")!;
+    }
+
+    private static async Task<string> FingerprintOf(CommandNode node)
+    {
+        using var cluster = await TableClient.Open(node.AsContext(), ClusterReader.RequestTimeout);
+        return WorkFolder.Fingerprint(new List<string> { (await cluster.Describe("orders")).Text("TableId") });
     }
 
     private static string ItemOf(string id, string value) => $$$"""{"Item":{"id":{"S":"{{{id}}}"},"v":{"S":"{{{value}}}"} } }""";
@@ -123,18 +201,37 @@ public sealed class ResumedImportSpec
         await node.Kv($"import {node.PathOf("item.jsonl")} --into orders --partition-key id:S");
     }
 
-    private static async Task<TableImportPosition> ImportItems(CommandNode node, TableImportPosition? saved)
+    private static async Task<TableImportPosition> ImportItems(
+        CommandNode node, TableImportPosition? saved, bool stopsEarly = false)
     {
         using var cluster = await TableClient.Open(node.AsContext(), ClusterReader.RequestTimeout);
-        using var file = new MemoryStream(Encoding.UTF8.GetBytes($"{ItemOf("a", "imported")}\n{ItemOf("b", "imported")}"));
+        using var file = new WatchedStream(Encoding.UTF8.GetBytes($"{ItemOf("a", "imported")}\n{ItemOf("b", "imported")}"));
+        var exists = (await cluster.List()).Contains("orders");
+        var definition = JsonElement.Parse("""
+            {"KeySchema":[{"AttributeName":"id","KeyType":"HASH"}],"BillingMode":"PAY_PER_REQUEST",
+             "AttributeDefinitions":[{"AttributeName":"id","AttributeType":"S"}]}
+            """);
         var plan = new TableImportPlan(
             new TableInput(file), new TableImportOptions([]) { Into = "orders" },
-            (table, definition) => TargetTable.Resolve(cluster, table, true, definition));
+            (table, _) => TargetTable.Resolve(cluster, table, exists, definition));
         using var progress = new ProgressLine();
         await plan.Check(progress, Assert.Fail, CancellationToken.None);
-        using var folder = new WorkFolder(node.PathOf("progress"), advice: "");
+        using var stop = new CancellationTokenSource();
+        if (stopsEarly) file.OnRead = stop.Cancel;
+        using var folder = FolderOf(node);
         var run = new TableImportRun(plan, cluster, folder, keepsExisting: false);
-        await run.Run(saved, rate: null, CancellationToken.None);
+        await run.Run(saved, rate: null, stop.Token);
         return run.Place;
+    }
+
+    private sealed class WatchedStream(byte[] bytes) : MemoryStream(bytes)
+    {
+        public Action? OnRead { get; set; }
+
+        public override int Read(byte[] buffer, int offset, int count)
+        {
+            OnRead?.Invoke();
+            return base.Read(buffer, offset, count);
+        }
     }
 }

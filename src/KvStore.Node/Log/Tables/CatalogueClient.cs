@@ -33,7 +33,7 @@ internal sealed class CatalogueClient(ITableSender sender)
     }
 
     /// <summary>
-    /// Returns a definition that passes a check, and the check's result. Only a restore finds a table that is being created.
+    /// Returns a definition that passes a check, and its result. Only a restore or import finds a table that is being created.
     /// </summary>
     public async ValueTask<(TableDefinition Table, T Result)> Resolve<T>(
         string name, Func<TableDefinition, T> check, TimeSpan deadline, bool isRestore = false)

@@ -73,7 +73,7 @@ internal sealed class TableService(ITableSender sender, bool waitsForIndexes) : 
         string name, Func<TableDefinition, TableDefinition> change, RequestToken? invocation = null) =>
         _catalogue.Change(name, invocation?.Name, table => change(table) with { Status = table.Status });
 
-    /// <summary>Lets clients use a table that a restore has filled.</summary>
+    /// <summary>Lets clients use a table that a restore or an import has filled.</summary>
     public Task<TableDefinition?> Activate(string name) =>
         _catalogue.Change(name, receipt: null, table => table with { Status = TableStatus.Active });
 
@@ -84,9 +84,11 @@ internal sealed class TableService(ITableSender sender, bool waitsForIndexes) : 
             return table with { Status = TableStatus.Deleting };
         });
 
-    public async Task<TableDefinition> Check(string name, Action<TableDefinition> check)
+    public Task<TableDefinition> Check(string name, Action<TableDefinition> check) => Check(name, check, isRestore: false);
+
+    public async Task<TableDefinition> Check(string name, Action<TableDefinition> check, bool isRestore)
     {
-        return (await _catalogue.Resolve(name, Passes, sender.NewDeadline())).Table;
+        return (await _catalogue.Resolve(name, Passes, sender.NewDeadline(), isRestore)).Table;
 
         bool Passes(TableDefinition table)
         {
