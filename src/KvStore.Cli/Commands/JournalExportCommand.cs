@@ -20,6 +20,10 @@ internal sealed class JournalExportCommand
     {
         Description = "write the times of snapshots to the files as dates, for SQL Server",
     };
+    private readonly Option<bool> _withoutManifests = new("--without-adapter-manifests")
+    {
+        Description = "export events without the manifests of their event adapters, for which the tables have no column",
+    };
     private readonly Option<bool> _yes = Confirmation.YesOption();
 
     public static Command Create()
@@ -27,7 +31,7 @@ internal sealed class JournalExportCommand
         var export = new JournalExportCommand();
         return HttpVerb.Create(
             "export", "Copy a journal into the tables of Akka.Persistence.Sql. Stop its application first.", export.Run,
-            [.. export._sql.All, export._offsets, export._replace, export._dates, export._yes]);
+            [.. export._sql.All, export._offsets, export._replace, export._dates, export._withoutManifests, export._yes]);
     }
 
     private static ProjectionOffset OffsetOf(string text) => text.LastIndexOf('=') is var at and not 0
@@ -53,7 +57,11 @@ internal sealed class JournalExportCommand
             if (replaces && Confirmation.IsNeeded(parsed, _yes)) await Confirmation.Require(context.Cancelled);
             using var line = new ProgressLine();
             var progress = SqlJournalOptions.ProgressOn(line, context.Cancelled);
-            report = await new JournalExport(journal, target, mapping.TagSeparator, progress).Run(offsets);
+            var export = new JournalExport(journal, target, mapping.TagSeparator, progress)
+            {
+                DropsAdapterManifests = parsed.GetValue(_withoutManifests),
+            };
+            report = await export.Run(offsets);
         }
         catch (Exception problem) when (SqlJournalOptions.ReasonOf(problem) is { } reason)
         {

@@ -19,6 +19,9 @@ internal sealed class JournalExport(ClusterJournal journal, ISqlTarget target, s
     private string _step = "";
     private long _rows;
 
+    /// <summary>Whether events are exported although the manifest of their event adapter is lost.</summary>
+    public bool DropsAdapterManifests { get; init; }
+
     public async Task<ExportReport> Run(IReadOnlyList<ProjectionOffset> offsets)
     {
         if (await journal.Open(forImport: false) is not { Importing: null })
@@ -57,6 +60,11 @@ internal sealed class JournalExport(ClusterJournal journal, ISqlTarget target, s
     private static TransferAbortedException NoPlaceFor(string things) =>
         new($"The journal has {things}, which would be lost. Name their table with --map.");
 
+    private static TransferAbortedException NoPlaceForManifest(ExportedEvent row, string manifest) => new(
+        $"Event {row.SequenceNr} of {SqlValues.Quote(row.Id)} has the adapter's manifest {ReadDiagnostics.Quote(manifest)}, "
+        + "for which the tables have no column. The SQL plugin passes the serializer's manifest to adapters instead. "
+        + "If your adapters do not depend on their manifests, add --without-adapter-manifests.");
+
     private static int? SerializerOf(SerializedValue value) =>
         value.SerializerId == SerializedValue.NoSerializer ? null : value.SerializerId;
 
@@ -81,7 +89,9 @@ internal sealed class JournalExport(ClusterJournal journal, ISqlTarget target, s
             Write(
                 ordering, false, SqlValues.TextOf(row.Id), row.SequenceNr, time, value.Bytes, SerializerOf(value), value.Manifest,
                 writer.Length == 0 ? null : writer, TagList(stored.Tags));
-            if (adapterManifest.Length > 0 && adapterManifest != value.Manifest) adapted++;
+            var losesManifest = adapterManifest.Length > 0 && adapterManifest != value.Manifest;
+            if (losesManifest && !DropsAdapterManifests) throw NoPlaceForManifest(row, adapterManifest);
+            if (losesManifest) adapted++;
             last = Math.Max(last, ordering);
             for (var i = 0; i < projections; i++) offsets[i] = row.IsProcessedBy(i) ? ordering : offsets[i];
         }

@@ -38,9 +38,9 @@ internal sealed class LedgerApplication : IAsyncDisposable
             """);
     }
 
-    public Task StartOnKvStore(string contact, string bucket) => Start(
+    public Task StartOnKvStore(string contact, string bucket, string settings = "") => Start(
         isOnSql: false, KvPersistence.DefaultConfig(),
-        $$"""{{KvPersistence.JournalId}} { contact-points = ["{{contact}}"], bucket = "{{bucket}}" }""");
+        $$"""{{KvPersistence.JournalId}} { contact-points = ["{{contact}}"], bucket = "{{bucket}}"{{settings}} }""");
 
     public async Task Append(params string[] ids)
     {

@@ -1,4 +1,5 @@
 using System.Text.Json;
+using Akka.Persistence.Journal;
 using KvStore.Cli.Accounts;
 using KvStore.Cli.Exports;
 using KvStore.Cli.Output;
@@ -177,6 +178,23 @@ public sealed class SqlMigrationSpec(AccountCommandsSpec.OpenNode node, SqlMigra
     }
 
     [Fact]
+    public async Task An_export_drops_the_manifests_of_event_adapters_only_on_request()
+    {
+        await CreateTables();
+        var before = await Sql(LiveRows);
+        await using var application = new LedgerApplication();
+        await application.StartOnKvStore(Contact, _name, $$"""
+            , event-adapters.versioned = "{{typeof(VersionedAdapter).FullName}}, KvStore.Cli.Tests"
+            event-adapter-bindings { "Akka.Persistence.Journal.Tagged, Akka.Persistence" = versioned }
+            """);
+        await application.Append("anna");
+
+        await Fails("export --replace", ExitCode.Failed, "--without-adapter-manifests");
+        Assert.Equal(before, await Sql(LiveRows));
+        Assert.Equal(1, (await Done("export --replace --without-adapter-manifests")).Number("events"));
+    }
+
+    [Fact]
     public async Task Files_carry_every_column_in_both_directions()
     {
         await CreateTables();
@@ -275,6 +293,15 @@ public sealed class SqlMigrationSpec(AccountCommandsSpec.OpenNode node, SqlMigra
     {
         var (code, _, errors) = await Kv(line, ["--postgres", Database]);
         Assert.True(code == expected && errors.Contains(words, StringComparison.Ordinal), $"{line}: {code} {errors}");
+    }
+
+    public sealed class VersionedAdapter : IEventAdapter
+    {
+        public string Manifest(object evt) => "v2";
+
+        public object ToJournal(object evt) => evt;
+
+        public IEventSequence FromJournal(object evt, string manifest) => EventSequence.Single(evt);
     }
 
     public sealed class Server : IDisposable
