@@ -77,7 +77,11 @@ internal sealed class RestoreCommand
     };
     private readonly Option<bool> _caches = new("--with-caches")
     {
-        Description = "in a full restore, also restore the keys of buckets that evict",
+        Description = "in a repeated full restore, add the keys that --without-caches has left out",
+    };
+    private readonly Option<bool> _withoutCaches = new("--without-caches")
+    {
+        Description = "in a full restore, leave out the keys of buckets that evict",
     };
     private readonly Option<bool> _withoutExpiry = new("--without-expiry")
     {
@@ -90,7 +94,8 @@ internal sealed class RestoreCommand
     private Option[] Options =>
     [
         _list, _backup, _at, _buckets, _tables, _keys, _hex, _match, _as, _accounts, _withoutAccounts, _merge, _replace,
-        _scratch, _dryRun, _yes, _risk, _caches, _withoutExpiry, _skipSpace, _physical.PlanFile, _physical.Addresses,
+        _scratch, _dryRun, _yes, _risk, _caches, _withoutCaches, _withoutExpiry, _skipSpace, _physical.PlanFile,
+        _physical.Addresses,
     ];
 
     public static Command Create()
@@ -202,9 +207,11 @@ internal sealed class RestoreCommand
             throw Usage("--list restores nothing, so it takes no option of a restore.");
         if (hasTime && parsed.GetValue(_backup) is not null) throw Usage("Give either --at or --backup.");
         if (parsed.GetValue(_accounts)
-            && request is not { Replaces: false, AcceptsRisk: false, Selection: { IsWhole: true, TakesCaches: false } })
+            && request is not { Replaces: false, AcceptsRisk: false, Selection: { IsWhole: true, WantsCaches: null } })
             throw Usage("--accounts restores no keys, so it takes no option that refers to them.");
         if (request.SkipsAccounts && parsed.GetValue(_accounts)) throw Usage("Give either --accounts or --without-accounts.");
+        if (parsed.GetValue(_withoutCaches) && (parsed.GetValue(_caches) || !selection.IsWhole))
+            throw Usage("--without-caches takes no --with-caches, --bucket, --table, --key or --match.");
         if (selection.IsWhole && (request.Replaces || merges))
             throw Usage($"{(merges ? "--merge" : "--replace")} needs --bucket, --table, --key or --match.");
         if (selection.IsWhole && selection.DropsExpiry)
@@ -226,7 +233,7 @@ internal sealed class RestoreCommand
         var selection = new RestoreSelection([.. buckets], keys.ToHashSet(), patterns)
         {
             As = parsed.GetValue(_as),
-            TakesCaches = parsed.GetValue(_caches),
+            WantsCaches = parsed.GetValue(_caches) ? true : parsed.GetValue(_withoutCaches) ? false : null,
             DropsExpiry = parsed.GetValue(_withoutExpiry),
         };
         if (parsed.GetValue(_tables) is [_, ..] tables)

@@ -45,6 +45,7 @@ internal sealed class RestoreRun(SavedCluster saved, TargetCluster target, Resto
     public async Task<int> Run()
     {
         var state = await Describe();
+        KeepEarlierChoiceOfCaches(state);
         if (state.HasKeys) _work = await new EarlierRestore(saved, target, state, request, context.Cancelled).Remainder();
         var plan = RestorePlan.Of(Manifest, Selection, state, _work.From, survey: null);
         var expiryTime = Selection.DropsExpiry ? saved.Time : target.Time;
@@ -97,7 +98,15 @@ internal sealed class RestoreRun(SavedCluster saved, TargetCluster target, Resto
         var outcomes = await WriteOrExplain(plan, parts, backup, survey);
         var exitCode = await accounts.Run();
         report.Done(outcomes, Stopwatch.GetElapsedTime(began));
-        return exitCode;
+        return survey.LacksNamedKeys ? ExitCode.Unknown : exitCode;
+    }
+
+    /// <summary>A script that restores at every start must not add old values to a cache that is in use by now.</summary>
+    private void KeepEarlierChoiceOfCaches(TargetState state)
+    {
+        if (!state.HasKeys || state.Note is not { } earlier || request.Selection.WantsCaches is not null) return;
+        var hasFinished = earlier.IsRepeat || earlier.Next == Manifest.Ring.PartitionCount;
+        if (hasFinished) request = request with { Selection = request.Selection with { WantsCaches = earlier.WithCaches } };
     }
 
     private async Task<Dictionary<BucketName, OutcomeCounts>> WriteOrExplain(

@@ -17,8 +17,11 @@ internal sealed record RestoreSelection(IReadOnlyList<BucketName> Buckets, IRead
     /// <summary>The new name of the one selected bucket or table; null to keep the names.</summary>
     public string? As { get; init; }
 
+    /// <summary>The choice of --with-caches or --without-caches; null if neither is given.</summary>
+    public bool? WantsCaches { get; init; }
+
     /// <summary>Whether a full restore includes the keys of caches.</summary>
-    public bool TakesCaches { get; init; }
+    public bool TakesCaches => WantsCaches ?? true;
 
     /// <summary>Whether the keys that had a value at the backup's time are restored, and never expire.</summary>
     public bool DropsExpiry { get; init; }
@@ -46,7 +49,7 @@ internal sealed record RestoreSelection(IReadOnlyList<BucketName> Buckets, IRead
         return name.IsReserved || bucket.IsReserved ? "--as cannot rename from or to a name that begins with 'kv.'." : null;
     }
 
-    /// <summary>Whether only the bucket's settings are restored. An old cache has values that were invalidated since.</summary>
+    /// <summary>Whether only the bucket's settings are restored.</summary>
     public bool SkipsKeysOf(BucketDefinition bucket) => bucket.IsCache && IsWhole && !TakesCaches;
 
     public bool Takes(Key key) =>

@@ -8,7 +8,7 @@ namespace KvStore.Cli.Backups;
 public sealed class CacheRestoreSpec(AccountCommandsSpec.OpenNode node) : IClassFixture<AccountCommandsSpec.OpenNode>
 {
     [Fact]
-    public async Task A_restore_keeps_the_size_limits_and_leaves_out_the_keys_of_a_cache_unless_they_are_asked_for()
+    public async Task A_restore_keeps_the_size_limits_and_the_keys_of_a_cache_unless_they_are_declined()
     {
         var folder = Path.Combine(node.Folder, "backups");
         await Kv("bucket", "create", "pages", "--max-bytes", "1MiB", "--when-full", "evict", "--split-brain-protection", "false");
@@ -19,14 +19,14 @@ public sealed class CacheRestoreSpec(AccountCommandsSpec.OpenNode node) : IClass
         await Kv("backup", folder);
 
         await Clear();
-        Assert.Contains("bucket 'pages' is a cache", await Kv("restore", folder));
+        Assert.Contains("bucket 'pages' is a cache", await Kv("restore", folder, "--without-caches"));
         Assert.Equal((":0", ":1"), (Ask("pages", "EXISTS", "k"), Ask("default", "EXISTS", "k")));
         Assert.Matches(@"(?s)\t1\trefuse\tyes\t\n.*\t1048576\tevict\tno\tlfu\n", await Kv("bucket", "list"));
         await Kv("restore", folder, "--bucket", "pages", "--yes");
         Assert.Equal(":1", Ask("pages", "EXISTS", "k"));
 
         await Clear();
-        Assert.DoesNotContain("is a cache", await Kv("restore", folder, "--with-caches"));
+        Assert.DoesNotContain("is a cache", await Kv("restore", folder));
         Assert.Equal(":1", Ask("pages", "EXISTS", "k"));
     }
 

@@ -40,7 +40,7 @@ public sealed class RestoreChecksSpec
         foreach (var bucket in (string[])["default", "own", "other", "pages"]) node.Ask(bucket, "MSET a 1 b 2");
         await node.Kv($"backup {node.PathOf("backups")}");
         foreach (var bucket in (string[])["default", "own", "other", "pages"]) await node.Kv($"bucket empty {bucket} --yes");
-        await node.Says(restore, "6 restored");
+        await node.Says($"{restore} --without-caches", "6 restored");
         node.Ask("default", "DEL a");
         await node.Says(restore, "already; nothing was changed");
 
