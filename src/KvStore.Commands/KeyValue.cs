@@ -28,6 +28,12 @@ internal readonly record struct KeyValue(bool Exists, ReadOnlyMemory<byte> Bytes
     /// <summary>Outside strong buckets, a number that differs after each change of the key, or 0 if nothing is stored.</summary>
     public ulong Stamp { get; init; }
 
+    /// <summary>
+    /// A number that differs after the collection is replaced or rearranged, or 0 if it is unknown. Changes of single members of
+    /// a large collection keep it.
+    /// </summary>
+    public ulong CollectionId { get; init; }
+
     /// <summary>Whether it is a collection that a restore or an import has written only in part.</summary>
     public bool IsPartlyRestored { get; init; }
 

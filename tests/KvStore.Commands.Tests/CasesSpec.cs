@@ -160,8 +160,8 @@ public sealed class CasesSpec
     public void Every_command_has_a_case_or_is_generated() => Assert.Equal(
         [
             "BLMOVE", "BLMPOP", "BLPOP", "BRPOP", "BRPOPLPUSH", "BZMPOP", "BZPOPMAX", "BZPOPMIN", "DUMP", "EVAL", "EVAL_RO",
-            "FCALL", "FCALL_RO", "KV.AS", "KV.CONTENT", "KV.EXPECTLIST", "KV.EXPECTNEXT", "KV.EXPORT", "KV.FETCH", "KV.HNEXTTTL",
-            "KV.MARK", "KV.MEMBERS", "KV.NEXT", "KV.PATCH", "KV.READS", "KV.XLASTID", "MEMORY", "MOVE",
+            "FCALL", "FCALL_RO", "KV.AS", "KV.CONTENT", "KV.EXPECTLIST", "KV.EXPECTNEXT", "KV.EXPORT", "KV.EXPORTID",
+            "KV.FETCH", "KV.HNEXTTTL", "KV.MARK", "KV.MEMBERS", "KV.NEXT", "KV.PATCH", "KV.READS", "KV.XLASTID", "MEMORY", "MOVE",
         ],
         CommandTable.All.Select(command => command.Name).Where(name => !Cases.Contains($"| {name} k", StringComparison.Ordinal))
             .Except(GeneratedArrayCommands.Forms.SelectMany(form => form.Split(' ')[0].Split('|')))

@@ -28,6 +28,10 @@ internal sealed class ExportCommand
     {
         Description = "CSV for programs, without apostrophes. Not safe to open in a spreadsheet. For a table: only its items",
     };
+    private readonly Option<bool> _latest = new("--latest-sibling")
+    {
+        Description = "in an RDB file, write only the latest value of a key with siblings",
+    };
     private readonly Option<bool> _allTables = new("--all-tables") { Description = "all DynamoDB tables instead of keys" };
 
     public static Command Create()
@@ -35,7 +39,7 @@ internal sealed class ExportCommand
         var export = new ExportCommand();
         return HttpVerb.Create(
             "export", "Write keys and values to JSON lines, CSV or a Redis RDB file, or DynamoDB tables to JSON lines.",
-            export.Run, [export._file, .. export._bulk.All, export._allTables, export._overwrite, export._plain]);
+            export.Run, [export._file, .. export._bulk.All, export._allTables, export._overwrite, export._plain, export._latest]);
     }
 
     private Task<int> Run(VerbContext context)
@@ -44,6 +48,8 @@ internal sealed class ExportCommand
         var (path, bulk, isPlain) = (BulkOptions.FileOf(parsed.GetValue(_file)!), _bulk.Read(parsed), parsed.GetValue(_plain));
         if (path == "-" && (context.WantsJson || bulk.Unfinished == ResumeMode.Resume))
             throw BulkOptions.Wrong("--json and --resume need a file to export to.");
+        if (parsed.GetValue(_latest) && (bulk.Format ?? FormatOf(path)) != RowFormat.Rdb)
+            throw BulkOptions.Wrong("--latest-sibling applies only to an RDB file. The other formats hold all siblings.");
         return (bulk.Tables.Count > 0, parsed.GetValue(_allTables)) switch
         {
             (false, false) => ExportKeys(context, path, bulk, isPlain),
@@ -58,7 +64,7 @@ internal sealed class ExportCommand
         var (isStream, format) = (path == "-", bulk.Format ?? FormatOf(path));
         if (isStream && format == RowFormat.Rdb && !Console.IsOutputRedirected)
             throw BulkOptions.Wrong("An RDB file is binary. Name a file, or redirect the output.");
-        using var rdb = format == RowFormat.Rdb ? new RdbRowWriter() : null;
+        using var rdb = format == RowFormat.Rdb ? new RdbRowWriter { RefusesSiblings = !parsed.GetValue(_latest) } : null;
         var writer = (IRowWriter?)rdb ?? new RowWriter(format, isPlain, isStream);
         await using var client = await DataAccess.Connect(context, ClusterReader.RequestTimeout);
         ExportPosition end;
@@ -87,22 +93,25 @@ internal sealed class ExportCommand
             // An export that was resumed with other patterns would lack keys.
             if (account.Rights.Keys is { IsAll: false, Patterns: var patterns })
                 job = WorkFolder.Fingerprint(new { job, patterns = patterns.AddRange(StoredRules.Of(account.Rights)) });
+            var cluster = new ClusterReader(client, new RetryPolicy(bulk.Timeout, context.Cancelled), context.Cancelled);
+            var lacksLibraries = await ExportedLibraries.AddOrWarn(rdb, cluster, ring, account, bulk.Filter);
             using IExportOutput output = isStream
                 ? new ExportStream(Console.OpenStandardOutput(), writer)
                 : new ExportFile(path, job, writer, bulk.Unfinished, parsed.GetValue(_overwrite));
             if (bulk.Unfinished == ResumeMode.Resume)
                 HttpVerb.Remark($"resuming after {ProgressLine.Count(output.Start.Keys, "key")}");
             using var progress = new ProgressLine();
-            var cluster = new ClusterReader(client, new RetryPolicy(bulk.Timeout, context.Cancelled), context.Cancelled);
             var hasJournals = account.Rights.Keys.IsAll && await WarnOfJournals(cluster, buckets);
             var coversTables = bulk.Filter.Buckets.Count == 0 && ring.Buckets.Find(TableBucket.Name) is not null;
             var hasTables = coversTables && await TableExportVerb.WarnOfTables(context);
             // With --match, the user has asked only for keys.
-            lacksOtherData = (hasJournals || hasTables) && bulk.Filter.Patterns.Count == 0;
+            lacksOtherData = (hasJournals || hasTables || lacksLibraries) && bulk.Filter.Patterns.Count == 0;
             var empty = buckets.Exists(ring.Buckets.Implicit.Contains) ? await EmptyDatabases(context) : [];
             var export = new Export(cluster, buckets, output, progress)
             {
-                PassedOver = empty, HasPages = bucket => HasPages(ring, bucket, account),
+                PassedOver = empty,
+                HasPages = bucket => HasPages(ring, bucket, account),
+                OnLeftOut = message => HttpVerb.Remark($"warning: {message}"),
             };
             end = await export.Run(bulk.Filter, bulk.Rate, context.Cancelled);
             end = end with { Bucket = buckets.Count(bucket => !empty.Contains(bucket.Name)) };
@@ -126,9 +135,13 @@ internal sealed class ExportCommand
                 + $"--bucket {bucket.Name}, and name the databases with --bucket too.");
         if (lacksOtherData)
             HttpVerb.Remark(
-                "the export has all keys, but not the tables or journals that are named above. "
+                "the export has all keys, but not the tables, journals or function libraries that are named above. "
                 + "If you need only the keys, add --match '*'.");
-        return leftOut.Count == 0 && !lacksOtherData ? ExitCode.Done : ExitCode.Unknown;
+        if (end.LeftOut > 0)
+            HttpVerb.Remark(
+                $"the export lacks {ProgressLine.Count(end.LeftOut, "key")} that kept changing, as the warnings say. "
+                + "Stop their writers and export them with --match, or use kv backup.");
+        return leftOut.Count == 0 && end.LeftOut == 0 && !lacksOtherData ? ExitCode.Done : ExitCode.Unknown;
     }
 
     /// <summary>A bucket that cannot be counted may have keys.</summary>

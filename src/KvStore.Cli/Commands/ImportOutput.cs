@@ -1,6 +1,7 @@
 using KvStore.Cli.Exports;
 using KvStore.Cli.Output;
 using KvStore.Cli.Rows;
+using KvStore.Commands.Dumps;
 
 namespace KvStore.Cli.Commands;
 
@@ -20,6 +21,9 @@ internal static class ImportOutput
         ReadDiagnostics diagnostics;
         using (var progress = new ProgressLine()) diagnostics = check(progress, key => HttpVerb.Remark($"skipping {key}"));
         PrintFindings(diagnostics, name, skipsRefused, "keys");
+        if (!skipsRefused && diagnostics.Notes.Contains(RdbFile.LibrariesNote))
+            throw new CliException(
+                ExitCode.Failed, $"{name} has function libraries; nothing was written. --skip-refused imports only its keys.");
         if (plan is { Keys: 0, Filtered: > 0 })
             throw new CliException(
                 ExitCode.Failed, $"--bucket and --match leave out all keys of {name}; nothing was written. Check these options.");

@@ -91,6 +91,8 @@ internal sealed class TableExportVerb(VerbContext context, string path, BulkOpti
         {
             var table = await cluster.Describe(name);
             if (table.Text("TableStatus") != "DELETING") tables.Add(table);
+            else if (bulk.Tables.Count > 0)
+                throw new CliException(ExitCode.Failed, $"table {name} is being deleted; nothing was done. Export without it.");
             else HttpVerb.Remark($"warning: table {name} is being deleted, and is left out.");
         }
         return tables.Count == 0 ? throw new CliException(ExitCode.Failed, "no table is left to export; nothing was done.")

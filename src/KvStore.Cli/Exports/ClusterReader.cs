@@ -4,6 +4,7 @@ using KvStore.Client.Requests;
 using KvStore.Commands;
 using KvStore.Commands.Calls;
 using KvStore.Commands.Dumps;
+using KvStore.Commands.Scripts;
 using KvStore.Core.Buckets;
 using KvStore.Core.Calls;
 using KvStore.Core.Causality;
@@ -68,33 +69,47 @@ internal sealed class ClusterReader(KvClient client, RetryPolicy retries, Cancel
         // The key's leader refuses the read until the collection is complete.
         if (RestoredPart.IsUnfinished(head.Request)) return null;
         var members = Core.Objects.Members.Of(head.Type, state.Cells).From(0).Where(member => !member.IsExpiredAt(now));
-        return MemberRows(bucket, stored.Key, new ExportPage(head.Type, head.ExpiresAt, default, [.. members], Next: null));
+        return MemberRows(new FileRow(bucket.Name, stored.Key, default, head.ExpiresAt) { Type = head.Type }, members.ToList())
+            .ToAsyncEnumerable();
     }
 
     /// <summary>
-    /// Returns the rows of a key, newest value last. For an object, the first page is read now and the rest lazily.
+    /// Returns the rows of a key, newest value last. A collection of several pages is read when the rows are enumerated, which
+    /// may throw a <see cref="KeyKeepsChangingException"/>.
     /// </summary>
     public async Task<IAsyncEnumerable<FileRow>> Rows(BucketDefinition bucket, Key key)
     {
         return (await retries.Until(Read, rows => rows is null ? $"The key {key} keeps changing its type." : ""))!;
 
-        async Task<IAsyncEnumerable<FileRow>?> Read() => await Strings(bucket, key) is { } strings ? strings.ToAsyncEnumerable()
-            : await Members(bucket, key, after: null) is var first && first?.Type != ObjectType.Bytes
-                ? MemberRows(bucket, key, first)
-            : null;
+        async Task<IAsyncEnumerable<FileRow>?> Read()
+        {
+            if (await Strings(bucket, key) is { } strings) return strings.ToAsyncEnumerable();
+            return await FirstPage(bucket, key) switch
+            {
+                null => AsyncEnumerable.Empty<FileRow>(),
+                { Type: ObjectType.Bytes } => null,
+                { Next: null } only => MemberRows(HeadOf(bucket, key, only), only.Members).ToAsyncEnumerable(),
+                _ => PagedRows(bucket, key),
+            };
+        }
     }
 
-    /// <summary>Enumerates an object's rows, which are numbered if there are several.</summary>
-    private async IAsyncEnumerable<FileRow> MemberRows(BucketDefinition bucket, Key key, ExportPage? first)
+    /// <summary>Returns the function libraries, or null if their bucket holds something else.</summary>
+    public async Task<FunctionCatalogue?> Functions(BucketDefinition bucket)
     {
-        if (first is null) yield break;
-        var head = new FileRow(bucket.Name, key, default, first.ExpiresAt) { Type = first.Type };
-        var pages = Pages(bucket, key, first);
-        var rows = head.Type == ObjectType.Stream
-            ? StreamRows(head, pages)
-            : pages.SelectMany(members => head.With(members, FileRow.UsualBytes));
+        var rows = await Strings(bucket, FunctionBucket.Libraries.Key);
+        return rows is null ? null : rows is [.., var latest] ? FunctionCatalogue.Read(latest.Value) : FunctionCatalogue.Empty;
+    }
+
+    private static FileRow HeadOf(BucketDefinition bucket, Key key, ExportPage page) =>
+        new(bucket.Name, key, default, page.ExpiresAt) { Type = page.Type };
+
+    /// <summary>Enumerates an object's rows, which are numbered if there are several.</summary>
+    private static IEnumerable<FileRow> MemberRows(FileRow head, IEnumerable<Member> members)
+    {
+        var rows = head.Type == ObjectType.Stream ? StreamRows(head, members) : head.With(members, FileRow.UsualBytes);
         var (held, number) = (default(FileRow), 0);
-        await foreach (var row in rows)
+        foreach (var row in rows)
         {
             if (held is not null) yield return held with { Sibling = ++number };
             held = row;
@@ -102,31 +117,43 @@ internal sealed class ClusterReader(KvClient client, RetryPolicy retries, Cancel
         if (held is not null) yield return number == 0 ? held : held with { Sibling = number + 1 };
     }
 
-    /// <summary>Ends early if the object is deleted or changes its type meanwhile.</summary>
-    private async IAsyncEnumerable<IReadOnlyList<Member>> Pages(BucketDefinition bucket, Key key, ExportPage first)
-    {
-        for (var page = first; page?.Type == first.Type; page = page.Next is null ? null : await Members(bucket, key, page.Next))
-            yield return page.Members;
-    }
-
-    /// <summary>A stream is read completely first, because its cells are not in the order of its items.</summary>
-    private static async IAsyncEnumerable<FileRow> StreamRows(FileRow head, IAsyncEnumerable<IReadOnlyList<Member>> pages)
+    /// <summary>A stream is collected first, because its cells are not in the order of its items.</summary>
+    private static IEnumerable<FileRow> StreamRows(FileRow head, IEnumerable<Member> cells)
     {
         using var entries = new MemberSpool(TemporaryFile.Create);
         var stream = new StreamSpool(entries);
-        await foreach (var page in pages)
-        {
-            foreach (var cell in page) stream.Add(cell);
-        }
+        foreach (var cell in cells) stream.Add(cell);
         foreach (var row in head.With(StreamItem.AllOf(stream.ToContent()).Select(item => item.ToCells()[0]), FileRow.UsualBytes))
             yield return row;
+    }
+
+    /// <summary>Reads all pages before the first row, because rows that were written cannot be taken back.</summary>
+    private async IAsyncEnumerable<FileRow> PagedRows(BucketDefinition bucket, Key key)
+    {
+        var name = new BucketKey(bucket.Name, key);
+        for (var attempt = 1; attempt <= CollectionRead.MaxAttempts; attempt++)
+        {
+            using var read = new CollectionRead(key, (await client.GetRingAsync()).Level, attempt, TemporaryFile.Create);
+            while (read.Next is { } request)
+                read.Take((await retries.Until(() => client.Invoke(name, request, cancelled), one => one.Problem)).Value!);
+            if (!read.IsComplete) continue;
+
+            // A page has no siblings, and only the primaries can confirm that a key is absent.
+            var rows = read.LastPage is { Type: not ObjectType.Bytes } last
+                ? MemberRows(HeadOf(bucket, key, last), read.Members)
+                : await Strings(bucket, key);
+            if (rows is null) continue;
+            foreach (var row in rows) yield return row;
+            yield break;
+        }
+        throw new KeyKeepsChangingException(name);
     }
 
     /// <summary>
     /// Reads a page of members. A leader that cannot reach enough primaries may report a key as absent based on a fallback's
     /// reply, so absence is confirmed with the primaries.
     /// </summary>
-    private async Task<ExportPage?> Members(BucketDefinition bucket, Key key, ReadOnlyMemory<byte>? after)
+    private async Task<ExportPage?> FirstPage(BucketDefinition bucket, Key key)
     {
         return (await retries.Until(Read, read => read.IsMissed ? $"The leader of the key {key} does not have it." : "")).Page;
 
@@ -138,9 +165,9 @@ internal sealed class ClusterReader(KvClient client, RetryPolicy retries, Cancel
         }
 
         async Task<ObjectResult<ExportPage?>> Ask() => (await client.GetRingAsync()).Level >= ClusterVersion.V4
-            ? await client.Invoke(new BucketKey(bucket.Name, key), ExportPage.Ask(key, after), ExportPage.Read, cancelled)
+            ? await client.Invoke(new BucketKey(bucket.Name, key), ExportPage.Ask(key, after: null), ExportPage.Read, cancelled)
             : await client.Invoke(
-                new BucketKey(bucket.Name, key), MemberPage.Ask(key, ExportPage.UsualCount, after),
+                new BucketKey(bucket.Name, key), MemberPage.Ask(key, ExportPage.UsualCount, after: null),
                 reply => MemberPage.Read(reply) is { } page ? ExportPage.Of(page) : null, cancelled);
     }
 

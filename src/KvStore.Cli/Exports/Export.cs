@@ -26,6 +26,9 @@ internal sealed class Export(
     /// <summary>Whether the cluster serves pages of a bucket to this account.</summary>
     public Func<BucketDefinition, bool> HasPages { get; init; } = _ => false;
 
+    /// <summary>Receives the message for each key that is left out.</summary>
+    public Action<string> OnLeftOut { get; init; } = _ => { };
+
     public async Task<ExportPosition> Run(KeySelection filter, int? rate, CancellationToken cancelled)
     {
         var reads = new RequestWindow<KeyRows>(rate, Take);
@@ -102,6 +105,19 @@ internal sealed class Export(
             _place = _place with { Position = key.Position, After = key.Cursor };
             output.Reach(_place);
         }
+        try
+        {
+            await WriteRows(key);
+        }
+        catch (KeyKeepsChangingException changing)
+        {
+            _place = _place with { LeftOut = _place.LeftOut + 1 };
+            OnLeftOut(changing.Message);
+        }
+    }
+
+    private async Task WriteRows(KeyRows key)
+    {
         var values = 0L;
         var bytes = 0L;
         var hasDefaultTtl = buckets[_place.Bucket].DefaultTtl is not null;

@@ -28,4 +28,7 @@ internal readonly record struct ExportPosition(int Bucket, ulong Position, long 
 {
     /// <summary>The cursor in the next table, or that of a <see cref="PagedScan"/>; null before the first page.</summary>
     public string? After { get; init; }
+
+    /// <summary>The number of keys that were left out, because they changed during every attempt to read them.</summary>
+    public long LeftOut { get; init; }
 }

@@ -1,5 +1,7 @@
 using System.Buffers;
+using KvStore.Cli.Exports;
 using KvStore.Commands.Dumps;
+using KvStore.Commands.Scripts;
 using KvStore.Core.Identity;
 using KvStore.Core.Objects;
 using KvStore.Data;
@@ -18,18 +20,31 @@ internal sealed class RdbRowWriter : IRowWriter, IDisposable
     /// <summary>The number of keys whose earlier siblings were left out.</summary>
     public long KeysWithSiblings { get; private set; }
 
+    /// <summary>Whether a key with siblings stops the export.</summary>
+    public bool RefusesSiblings { get; init; }
+
+    /// <summary>The function libraries, which are written with the header.</summary>
+    public IReadOnlyCollection<FunctionLibrary> Libraries { get; set; } = [];
+
     public ulong Checksum
     {
         get => _rdb.Checksum;
         set => _rdb.Checksum = value;
     }
 
-    public void WriteHeader(IBufferWriter<byte> output) => output.Write(_rdb.Begin().Span);
+    public void WriteHeader(IBufferWriter<byte> output) => output.Write(_rdb.Begin(Libraries).Span);
 
     public void Write(IBufferWriter<byte> output, FileRow row)
     {
         if (row.Sibling <= 1) EndKey(output);
-        if (row is { Type: ObjectType.Bytes, Sibling: 2 }) KeysWithSiblings++;
+        if (row is { Type: ObjectType.Bytes, Sibling: 2 })
+        {
+            if (RefusesSiblings)
+                throw new TransferAbortedException(
+                    $"The key {row.Key} of bucket {row.Bucket} has siblings, and an RDB file holds one value for each key. "
+                    + "Add --latest-sibling to write only the latest, which is the value that Redis clients read.");
+            KeysWithSiblings++;
+        }
         _rdb.Add(row.Type, row.Members);
         _held = row;
     }

@@ -61,7 +61,7 @@ internal static class RuleCheck
         WriteIf.Name => [command.MayStoreValue ? "SET" : "DEL"],
         // Only the leader knows the key's type.
         "KV.MEMBERS" => ["HGETALL", "LRANGE", "SMEMBERS", "ZRANGE", "XRANGE", "ARSCAN"],
-        ExportPage.Command or "KV.FETCH" => ["DUMP"],
+        ExportPage.Command or ExportPage.IdCommand or "KV.FETCH" => ["DUMP"],
         "KV.HNEXTTTL" => ["HPTTL"],
         StreamRead.LastIdCommand => ["XREAD"],
         ListMove.Condition => ["LINDEX"],

@@ -17,11 +17,14 @@ internal sealed record ExportPage(
 {
     public const string Command = "KV.EXPORT";
 
+    /// <summary>Returns the <see cref="KeyValue.CollectionId"/> of a key. It needs cluster version 7.</summary>
+    public const string IdCommand = "KV.EXPORTID";
+
     /// <summary>The number of members to request.</summary>
     public const int UsualCount = 1000;
 
-    public static Invocation Ask(Key key, ReadOnlyMemory<byte>? after) =>
-        new(Command, MemberPage.Ask(key, UsualCount, after).Arguments);
+    public static Invocation Ask(Key key, ReadOnlyMemory<byte>? after, int count = UsualCount) =>
+        new(Command, MemberPage.Ask(key, count, after).Arguments);
 
     /// <summary>Converts a page of a cluster below version 4. For a string it has no value.</summary>
     public static ExportPage Of(MemberPage page) => new(page.Type, page.ExpiresAt, default, page.Members, page.Next);

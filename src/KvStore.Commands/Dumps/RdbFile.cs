@@ -12,6 +12,8 @@ namespace KvStore.Commands.Dumps;
 /// <param name="length">The size of the file.</param>
 internal sealed class RdbFile(Action<Memory<byte>> read, long length)
 {
+    public const string LibrariesNote = "Libraries of functions are not imported. Load them with FUNCTION LOAD.";
+
     public const int HeaderBytes = 9;
 
     private const int FirstVersionWithChecksum = 5;
@@ -107,7 +109,7 @@ internal sealed class RdbFile(Action<Memory<byte>> read, long length)
                 break;
             case Opcode.Functions:
                 _reader.Text();
-                note("Libraries of functions are not imported. Load them with FUNCTION LOAD.");
+                note(LibrariesNote);
                 break;
             case Opcode.ModuleData:
                 _reader.Unsigned();

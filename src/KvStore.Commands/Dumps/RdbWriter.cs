@@ -1,4 +1,5 @@
 using KvStore.Commands.Arrays;
+using KvStore.Commands.Scripts;
 using KvStore.Core.Objects;
 
 namespace KvStore.Commands.Dumps;
@@ -26,9 +27,15 @@ internal sealed class RdbWriter(Func<IScratchFile> createFile) : IDisposable
     /// Returns the header, with the version of Redis 7.0. It is written before any key is known, and a server refuses a higher
     /// version than its own. Redis 7.4 and later accept a hash with expiries of fields under this version too.
     /// </summary>
-    public ReadOnlyMemory<byte> Begin()
+    /// <param name="libraries">The function libraries, which precede the keys.</param>
+    public ReadOnlyMemory<byte> Begin(IEnumerable<FunctionLibrary>? libraries = null)
     {
         _output.Raw("REDIS0010"u8);
+        foreach (var library in libraries ?? [])
+        {
+            _output.Raw((byte)RdbFile.Opcode.Functions);
+            _output.Text(library.Source.Span);
+        }
         return _output.TakeChunk();
     }
 

@@ -162,6 +162,7 @@ internal static class ListCommands
         if (drafts.Open(arguments[0], ObjectType.List) is not { Count: > 0 } from) return Reply.None;
         var (to, element) = (drafts.Open(arguments[1], ObjectType.List), PopOne(from, fromEnd));
         to.Insert(toEnd ? to.Count : 0, element.Value);
+        if (to == from) to.MarkRotated();
         return element;
     };
 

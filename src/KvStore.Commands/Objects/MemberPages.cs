@@ -3,6 +3,7 @@ using System.Text;
 using KvStore.Commands.Arrays;
 using KvStore.Commands.Calls;
 using KvStore.Commands.Streams;
+using KvStore.Commands.Transactions;
 using KvStore.Core.Cells;
 using KvStore.Core.Identity;
 using KvStore.Core.Objects;
@@ -30,6 +31,8 @@ internal static class MemberPages
             arguments => Generic.CommandOf(CommandFlags.Reads | CommandFlags.NeedsMembers, Raw(arguments))),
         CommandTableEntry.Internal(ExportPage.Command, -3, KeyPositions.One,
             arguments => Generic.CommandOf(CommandFlags.Reads | CommandFlags.NeedsMembers, Export(arguments))),
+        CommandTableEntry.Internal(ExportPage.IdCommand, 2, KeyPositions.One,
+            _ => Generic.CommandOf(CommandFlags.Reads | CommandFlags.NeedsMembers, IdOf)),
     ];
 
     /// <summary>
@@ -103,6 +106,13 @@ internal static class MemberPages
             var next = end < draft.Ranks ? draft.MemberAt(end - 1).Name : default(ReadOnlyMemory<byte>?);
             return Decision.Only((whole with { Members = page, Next = next }).ToReply());
         };
+    }
+
+    /// <summary>Without an id, the mark that changes with every write stands in.</summary>
+    private static Decision IdOf(KeyValue current, CommandContext at)
+    {
+        var id = current.CollectionId != 0 ? current.CollectionId : WatchedKey.Of(key: default, current).Mark;
+        return Decision.Only(new Reply.Integer((long)id));
     }
 
     private static long CountOf(Arguments arguments, int maxArguments) => arguments.Count > maxArguments

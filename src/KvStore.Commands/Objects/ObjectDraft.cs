@@ -109,6 +109,9 @@ internal sealed class ObjectDraft
     public void Insert(long index, ReadOnlyMemory<byte> element) =>
         SetMembers(_members.Insert(index, element, At.Random), element.Length);
 
+    /// <summary>Records that an element has moved within this list.</summary>
+    public void MarkRotated() => _members = _members.AsRotated();
+
     public void Remove(RankRange ranks) => Divide(gone: [ranks], kept: ranks.Others(Count));
 
     public void KeepOnly(RankRange ranks) => Divide(gone: ranks.Others(Count), kept: [ranks]);

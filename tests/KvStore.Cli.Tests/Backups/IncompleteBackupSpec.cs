@@ -49,6 +49,18 @@ public sealed class IncompleteBackupSpec
     }
 
     [Fact]
+    public async Task A_restore_is_incomplete_if_the_backup_lacks_a_named_key()
+    {
+        await using var node = await CommandNode.Start();
+        node.Ask("default", "SET saved 1");
+        await node.Kv($"backup {node.PathOf("backups")}");
+        node.Ask("default", "DEL saved");
+
+        await node.Kv($"restore {node.PathOf("backups")} --key saved --key mistyped --yes", ExitCode.Unknown);
+        Assert.Equal(":1", node.Ask("default", "EXISTS saved"));
+    }
+
+    [Fact]
     public async Task An_RDB_export_of_all_keys_is_incomplete_without_those_of_a_named_bucket()
     {
         await using var node = await CommandNode.Start();
@@ -59,6 +71,29 @@ public sealed class IncompleteBackupSpec
 
         await node.Kv(export, ExitCode.Unknown);
         await node.Kv($"{export} --bucket default");
+    }
+
+    [Fact]
+    public async Task Only_an_RDB_export_has_the_function_libraries_and_it_drops_siblings_only_on_request()
+    {
+        const string library = "#!lua name=answers\nredis.register_function('answer', function() return 42 end)";
+        await using var node = await CommandNode.Start();
+        var rows = $"export {node.PathOf("all.jsonl")} --overwrite";
+        var rdb = $"export {node.PathOf("all.rdb")}";
+        node.Send("default", "FUNCTION", "LOAD", library);
+        node.Ask("default", "KV.PUT cart milk");
+        node.Ask("default", "KV.PUT cart tea");
+
+        Assert.Contains("function libraries (answers)", await node.Kv(rows, ExitCode.Unknown), StringComparison.Ordinal);
+        await node.Kv($"{rows} --match *");
+        await node.Refuses(rdb, "has siblings");
+        await node.Kv($"{rdb} --resume --latest-sibling");
+        Assert.Contains(library, await File.ReadAllTextAsync(node.PathOf("all.rdb")), StringComparison.Ordinal);
+        await node.Refuses($"import {node.PathOf("all.rdb")} --yes", "has function libraries");
+        await node.Kv($"import {node.PathOf("all.rdb")} --yes --skip-refused");
+
+        node.Ask("default", "FUNCTION FLUSH");
+        await node.Kv(rows);
     }
 
     [Fact]

@@ -17,7 +17,7 @@ internal readonly record struct StrongValue(ulong Version, bool Exists, ReadOnly
     /// <summary>The members of an object (at least one); null for a string.</summary>
     public Members? Members { get; init; }
 
-    /// <summary>For a collection that is restored in parts: see <see cref="Calls.RestoredPart"/>.</summary>
+    /// <summary>The mark of a <see cref="Calls.RestoredPart"/>, or a <see cref="StrongCollectionId"/>.</summary>
     public RequestId RestoreMark { get; init; }
 
     public ObjectType Type => Members?.Type ?? ObjectType.Bytes;

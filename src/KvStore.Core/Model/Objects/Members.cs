@@ -45,6 +45,12 @@ internal sealed class Members
     /// <summary>Whether it was built in bulk from its origin, so that <see cref="Touched"/> lacks some changes.</summary>
     internal bool IsRebuilt { get; private init; }
 
+    /// <summary>Whether an element has moved to an end of its own list since the list was loaded.</summary>
+    internal bool IsRotated { get; private init; }
+
+    /// <summary>Whether members may have other names than in the origin, so that a scan could miss or repeat them.</summary>
+    internal bool IsRearranged => IsRebuilt || IsRotated;
+
     public static Members Empty(ObjectType type) => new(type, CellMap.None, origin: null);
 
     /// <summary>Creates an object in bulk, which is cheaper than adding members one by one.</summary>
@@ -147,12 +153,26 @@ internal sealed class Members
                 : cell;
     }
 
+    /// <summary>Returns the same list, marked as <see cref="IsRotated"/>.</summary>
+    internal Members AsRotated() => new(Type, Cells, Origin)
+    {
+        IsRebuilt = IsRebuilt,
+        IsRotated = true,
+        Touched = Touched,
+        TouchedBytes = TouchedBytes,
+        Longest = Longest,
+    };
+
+    /// <summary>Returns whether it is the same stored collection, in which only single members have changed.</summary>
+    internal bool Continues(Members? earlier) => Origin is not null && Origin == earlier?.Origin && !IsRearranged;
+
     /// <summary>Returns the bytes needed to write the object over these stored cells.</summary>
     internal long BytesToWriteOn(CellMap stored) => Origin == stored && stored.IsLarge ? TouchedBytes : Bytes;
 
     private Members Touch(CellMap cells, ReadOnlyMemory<byte> name, long valueBytes, int longest) => new(Type, cells, Origin)
     {
         IsRebuilt = IsRebuilt,
+        IsRotated = IsRotated,
         Touched = Origin is null ? Touched : Touched.Push(name),
         TouchedBytes = TouchedBytes + Cell.Overhead + name.Length + valueBytes,
         Longest = Math.Max(Longest, longest),

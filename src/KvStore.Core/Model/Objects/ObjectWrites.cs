@@ -53,6 +53,8 @@ internal static class ObjectWrites
             { } before => (before.DecidedAt, write.Timestamp.After(before.ExpirySetAt)),
             _ => (write.Timestamp, isExpiryProvisional ? Sibling.ProvisionalExpiry : HybridTimestamp.None),
         };
+        // An export notices a replacement by this time. A step of one tick lets concurrent choices of a type or expiry still win.
+        if (continues && members.IsRearranged && held.Cells.IsLarge) decidedAt = new HybridTimestamp(decidedAt.Value + 1);
         var head = new Sibling(write.Dot, default, isTombstone: false)
         {
             Request = mark, Timestamp = write.Timestamp, ExpiresAt = expiresAt, TouchedAt = touchedAt,

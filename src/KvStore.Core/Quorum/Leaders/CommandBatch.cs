@@ -412,6 +412,7 @@ internal sealed class CommandBatch(ImmutableArray<BatchKey> keys, BucketDefiniti
             // would not notice the change.
             ChangeToken = key.Content.ChangeToken + 1,
             RestoreMark = changed.MarkAfter(key.Content),
+            CollectionId = changed.Members?.Continues(key.Content.Members) == true ? key.Content.CollectionId : 0,
         };
         key.IsChanged = true;
         _reservations?.OnChanged(key);

@@ -34,6 +34,9 @@ internal readonly record struct KeyContent(bool Exists, ReadOnlyMemory<byte> Byt
     /// <summary>The members of a hash, list, set or sorted set (at least one); null for a string.</summary>
     public Members? Members { get; init; }
 
+    /// <summary>A number that differs after the collection is replaced or rearranged; 0 if the batch has done so.</summary>
+    public ulong CollectionId { get; init; }
+
     /// <summary>Whether the batch replaced the string, and by how much it incremented it.</summary>
     public ValueHistory History { get; init; } = ValueHistory.Replaced;
 
@@ -58,6 +61,7 @@ internal readonly record struct KeyContent(bool Exists, ReadOnlyMemory<byte> Byt
                 Stored = state,
                 Members = shown.Type == ObjectType.Bytes ? null : Members.Of(shown.Type, state.Cells),
                 RestoreMark = shown.Type == ObjectType.Bytes ? default : shown.Request,
+                CollectionId = shown.Type == ObjectType.Bytes ? 0 : shown.DecidedAt.Value,
                 History = default,
             }
             : new KeyContent

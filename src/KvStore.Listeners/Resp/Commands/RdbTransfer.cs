@@ -2,12 +2,15 @@ using System.Runtime.CompilerServices;
 using KvStore.Commands;
 using KvStore.Commands.Calls;
 using KvStore.Commands.Dumps;
+using KvStore.Commands.Scripts;
+using KvStore.Core.Accounts;
 using KvStore.Core.Buckets;
 using KvStore.Core.Identity;
 using KvStore.Core.Journals;
 using KvStore.Core.Placement;
 using KvStore.Data;
 using KvStore.Listeners.Keys;
+using KvStore.Listeners.Resp.Scripts;
 
 namespace KvStore.Listeners.Resp.Commands;
 
@@ -27,22 +30,22 @@ internal sealed class RdbTransfer(KeySpaces spaces, RespSession session)
     private readonly IReadOnlySet<PartitionId>? _share = session.Share();
     private int _reads = 1;
 
+    public static bool MayReadLibraries(Rights rights) => rights.Buckets.Matches(FunctionBucket.Name);
+
     /// <summary>Enumerates the file. Each chunk is valid until the next is requested.</summary>
     public async IAsyncEnumerable<ReadOnlyMemory<byte>> Chunks([EnumeratorCancellation] CancellationToken cancelled)
     {
         using var rdb = new RdbWriter(TemporaryFile.Create);
-        yield return rdb.Begin();
-        foreach (var (database, bucket) in _databases.Index())
+        yield return rdb.Begin(await Libraries(cancelled));
+        var databases = session.SyncOptions.HasFlag(SyncOptions.FunctionsOnly) ? [] : _databases;
+        foreach (var (database, bucket) in databases.Index())
         {
             await foreach (var (key, first) in FirstPages(bucket, cancelled))
             {
-                // An object that is deleted or changes its type meanwhile ends early.
-                for (var page = first; page?.Type == first.Type;)
-                {
-                    rdb.Add(page.Type, page.Members);
-                    page = page.Next is null ? null : await Read(new BucketKey(bucket, key), page.Next, cancelled);
-                }
-                foreach (var chunk in rdb.Write(database, key.Memory, first.Type, first.Value, first.ExpiresAt))
+                using var read = first.Next is null ? null : await ReadCollection(new BucketKey(bucket, key), cancelled);
+                if ((read is null ? first : read.LastPage) is not { } page) continue;
+                rdb.Add(page.Type, read?.Members ?? page.Members);
+                foreach (var chunk in rdb.Write(database, key.Memory, page.Type, page.Value, page.ExpiresAt))
                 {
                     yield return chunk;
                     if (chunk.Length >= PayloadWriter.ChunkBytes) await LeaveEventLoop();
@@ -56,14 +59,21 @@ internal sealed class RdbTransfer(KeySpaces spaces, RespSession session)
     private static ConfiguredTaskAwaitable LeaveEventLoop() =>
         Task.CompletedTask.ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
 
-    private static async Task<T> Retried<T>(Func<Task<Outcome<T>>> request)
+    private IOException Incomplete(string reason)
+    {
+        var message = $"The RDB file that a client requested with SYNC is incomplete. {reason}";
+        session.Runtime.Failures?.Warn(message);
+        return new IOException(message);
+    }
+
+    private async Task<T> Retried<T>(Func<Task<Outcome<T>>> request)
     {
         for (var tries = 1; ; tries++)
         {
             var outcome = await request();
             await LeaveEventLoop();
             if (outcome.TryGet(out var result, out var problem)) return result;
-            if (tries == MaxTries) throw new IOException($"The RDB file is incomplete. {problem.Text}");
+            if (tries == MaxTries) throw Incomplete(problem.Text);
         }
     }
 
@@ -78,7 +88,7 @@ internal sealed class RdbTransfer(KeySpaces spaces, RespSession session)
             for (var rest = listed.Keys.Where(key => key != JournalLayout.MarkerKey).ToArray(); rest.Length > 0;)
             {
                 var keys = rest[..Math.Min(_reads, rest.Length)];
-                var pages = await Task.WhenAll(keys.Select(key => Read(new BucketKey(bucket, key), after: null, cancelled)));
+                var pages = await Task.WhenAll(keys.Select(key => FirstPage(new BucketKey(bucket, key), cancelled)));
                 var largest = pages.Max(page => page is null ? 0 : page.Value.Length + page.Members.Sum(BytesOf));
                 (rest, _reads) = (rest[keys.Length..], Math.Clamp(ReadBytes / (largest + 1), 1, Math.Min(2 * _reads, MaxReads)));
                 foreach (var (key, page) in keys.Zip(pages))
@@ -92,16 +102,43 @@ internal sealed class RdbTransfer(KeySpaces spaces, RespSession session)
         static int BytesOf(Core.Objects.Member member) => member.Name.Length + member.Value.Length;
     }
 
-    /// <summary>Returns null if the key no longer exists.</summary>
-    private async Task<ExportPage?> Read(BucketKey key, ReadOnlyMemory<byte>? after, CancellationToken cancelled)
+    /// <summary>As with keys, the file has only what the account may read.</summary>
+    private async Task<IEnumerable<FunctionLibrary>> Libraries(CancellationToken cancelled)
     {
-        var invocation = ExportPage.Ask(key.Key, after);
+        if (!MayReadLibraries(session.Rights)) return [];
+        var stored = new StoredFunctions(spaces);
+        return (await Retried(() => stored.Read(cancelled))).Libraries;
+    }
+
+    private async Task<CollectionRead> ReadCollection(BucketKey key, CancellationToken cancelled)
+    {
+        for (var attempt = 1; attempt <= CollectionRead.MaxAttempts; attempt++)
+        {
+            var read = new CollectionRead(key.Key, spaces.Ring.Level, attempt, TemporaryFile.Create);
+            try
+            {
+                while (read.Next is { } request) read.Take(await Run(key, request, cancelled));
+                if (read.IsComplete) return read;
+            }
+            finally
+            {
+                if (!read.IsComplete) read.Dispose();
+            }
+        }
+        throw Incomplete(
+            $"The key {key.Key} of bucket {key.Bucket} changed during every attempt to read it. Stop its writers and retry.");
+    }
+
+    /// <summary>Returns null if the key no longer exists.</summary>
+    private async Task<ExportPage?> FirstPage(BucketKey key, CancellationToken cancelled) =>
+        ExportPage.Read(await Run(key, ExportPage.Ask(key.Key, after: null), cancelled));
+
+    private async Task<Reply> Run(BucketKey key, Invocation invocation, CancellationToken cancelled)
+    {
         var command = (KeyCommand)CommandTable.Find(invocation.Name)!.Parse(new Arguments(invocation));
         var reply = await Retried(async () => spaces.Of(key.Bucket).TryGet(out var space, out var problem)
             ? await space.Run(key, command, invocation, cancelled)
             : problem);
-        return reply is Reply.Error error
-            ? throw new IOException($"The RDB file is incomplete. {error.Text}")
-            : ExportPage.Read(reply);
+        return reply is Reply.Error error ? throw Incomplete(error.Text) : reply;
     }
 }

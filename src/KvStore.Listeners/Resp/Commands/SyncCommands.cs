@@ -1,6 +1,7 @@
 using System.Runtime.CompilerServices;
 using System.Text;
 using KvStore.Commands;
+using KvStore.Core.Buckets;
 using KvStore.Listeners.Keys;
 using KvStore.Listeners.Security;
 
@@ -17,6 +18,9 @@ internal enum SyncOptions
 
     /// <summary>The client expects no commands after the file, so it is not a replica.</summary>
     FileOnly = 2,
+
+    /// <summary>The client wants the function libraries without the keys, as <c>redis-cli --functions-rdb</c> does.</summary>
+    FunctionsOnly = 4,
 }
 
 /// <summary>
@@ -63,9 +67,16 @@ internal sealed class SyncCommands(KeySpaces spaces)
                 case ("RDB-ONLY", var value):
                     options = value == "1" ? options | SyncOptions.FileOnly : options & ~SyncOptions.FileOnly;
                     break;
+                case ("RDB-FILTER-ONLY", "FUNCTIONS") when !RdbTransfer.MayReadLibraries(request.Session.Rights):
+                    return new RespReply.Error(
+                        "NOPERM",
+                        $"this account may not read bucket '{FunctionBucket.Name}'. Nothing was done. Use another one.");
+                case ("RDB-FILTER-ONLY", "FUNCTIONS"):
+                    options |= SyncOptions.FunctionsOnly;
+                    break;
                 case ("RDB-FILTER-ONLY", _):
                     return new RespReply.Error(
-                        "ERR", "an RDB file has no function libraries here. Nothing was done. Use FUNCTION LIST WITHCODE.");
+                        "ERR", $"Unsupported rdb-filter-only option: {Encoding.UTF8.GetString(arguments[i + 1].Span)}");
                 case ("CAPA" or "LISTENING-PORT" or "IP-ADDRESS" or "RDB-NO-COMPRESS" or "RDB-NO-CHECKSUM", _):
                     break;
                 default:
@@ -78,7 +89,7 @@ internal sealed class SyncCommands(KeySpaces spaces)
     }
 
     private RespReply Sync(RespRequest request) =>
-        request.Session.SyncOptions != (SyncOptions.EndMarker | SyncOptions.FileOnly) ? NotForReplicas
+        !request.Session.SyncOptions.HasFlag(SyncOptions.EndMarker | SyncOptions.FileOnly) ? NotForReplicas
         : spaces.NotServing is { } notServing ? RespArguments.Error(notServing)
         : new RespReply.Streamed(Transfer(new RdbTransfer(spaces, request.Session), request.Cancelled));
 

@@ -37,6 +37,7 @@ internal sealed class StrongCommandFunction(
             {
                 Type = found.Type,
                 Members = found.Members,
+                CollectionId = StrongCollectionId.Of(found),
                 IsPartlyRestored = RestoredPart.IsUnfinished(found.RestoreMark),
                 Floor = IsRead ? 0 : FloorOf(batch, found),
             };
@@ -64,7 +65,7 @@ internal sealed class StrongCommandFunction(
             changes[i] = new StrongValue(after.Version, after.Exists, after.Bytes, after.ExpiresAt)
             {
                 Members = after.Members,
-                RestoreMark = keepsMark ? before.RestoreMark : default,
+                RestoreMark = keepsMark ? before.RestoreMark : StrongCollectionId.MarkAfter(before, after.Members),
             };
         }
         var answer = result.Effects is { } effects

@@ -114,6 +114,7 @@ internal sealed class CommandFunction(ReceivedCommand command, CommandContext in
             Stamp = found.ChangeToken,
             Type = found.Members?.Type ?? ObjectType.Bytes,
             Members = found.Members,
+            CollectionId = found.CollectionId,
             IsPartlyRestored = RestoredPart.IsUnfinished(found.RestoreMark),
             History = found.History,
             HasExpiredValue = found.HasExpired,

@@ -57,6 +57,9 @@ internal sealed class PortFailures : IExtension
             port);
     }
 
+    /// <summary>Logs an expected failure that the protocol cannot report to the client.</summary>
+    public void Warn(string message) => _log.Warning("{0}", message);
+
     /// <summary>Returns whether the node stops because of the failure.</summary>
     public bool StopIfFatal(Exception failure)
     {

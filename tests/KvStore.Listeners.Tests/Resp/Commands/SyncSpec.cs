@@ -7,6 +7,7 @@ namespace KvStore.Listeners.Tests.Resp.Commands;
 public sealed class SyncSpec(RespNode node) : IClassFixture<RespNode>, IDisposable
 {
     private const string Expiry = "4102444800000";
+    private const string Library = "#!lua name=answers\nredis.register_function('answer', function() return 42 end)";
 
     private readonly string _folder = Directory.CreateTempSubdirectory("kv-sync-").FullName;
     private readonly RawRedis _ours = new(node.Port.Port);
@@ -30,13 +31,8 @@ public sealed class SyncSpec(RespNode node) : IClassFixture<RespNode>, IDisposab
             $"MSET {string.Join(' ', Enumerable.Range(0, 300).Select(i => $"{{k}}{i} {i}"))}", "SELECT 15", "SET string other",
         ];
         Assert.All(writes, line => Assert.NotEqual('-', _ours.Ask(line.Split(' '))[0]));
-        string[] arguments = ["-p", $"{node.Port.Port}", "--rdb", Path.Combine(_folder, "dump.rdb")];
-        var program = InstalledPrograms.Require("redis-cli");
-        using (var cli = Process.Start(new ProcessStartInfo(program, arguments) { RedirectStandardError = true })!)
-        {
-            Assert.Contains("Transfer finished with success", await cli.StandardError.ReadToEndAsync(), StringComparison.Ordinal);
-            await cli.WaitForExitAsync();
-        }
+        _ours.Ask("FUNCTION", "LOAD", "REPLACE", Library);
+        await Fetch("--rdb");
 
         using var server = await RedisServer.Start("--dir", _folder);
         using var theirs = new RawRedis(server.Port);
@@ -44,9 +40,23 @@ public sealed class SyncSpec(RespNode node) : IClassFixture<RespNode>, IDisposab
         [
             "SELECT 0", "DBSIZE", "GET string", "PEXPIRETIME string", "SMEMBERS set", "ZRANGE zset 0 -1 WITHSCORES",
             "HMGET hash a b", "HPEXPIRETIME hash FIELDS 2 a b", "XRANGE stream - +", "XPENDING stream g", "LRANGE list 0 -1",
-            "GET {k}299", "SELECT 15", "GET string",
+            "GET {k}299", "SELECT 15", "GET string", "FCALL answer 0",
         ];
         Assert.All(reads, line => Assert.Equal(_ours.Ask(line.Split(' ')), theirs.Ask(line.Split(' '))));
+    }
+
+    [Fact]
+    [Trait("Run", "Release")]
+    public async Task A_file_of_functions_has_no_keys()
+    {
+        _ours.Ask("SET", "string", "v");
+        _ours.Ask("FUNCTION", "LOAD", "REPLACE", Library);
+        await Fetch("--functions-rdb");
+
+        using var server = await RedisServer.Start("--dir", _folder);
+        using var theirs = new RawRedis(server.Port);
+        Assert.Equal(":42\r\n", theirs.Ask("FCALL", "answer", "0"));
+        Assert.Equal(":0\r\n", theirs.Ask("DBSIZE"));
     }
 
     [Fact]
@@ -63,5 +73,14 @@ public sealed class SyncSpec(RespNode node) : IClassFixture<RespNode>, IDisposab
         _ours.Ask("REPLCONF", "capa", "eof", "rdb-only", "1");
         _ours.Ask("MULTI");
         Assert.StartsWith("-ERR Command not allowed inside a transaction", _ours.Ask("SYNC"), StringComparison.Ordinal);
+    }
+
+    private async Task Fetch(string option)
+    {
+        string[] arguments = ["-p", $"{node.Port.Port}", option, Path.Combine(_folder, "dump.rdb")];
+        var program = InstalledPrograms.Require("redis-cli");
+        using var cli = Process.Start(new ProcessStartInfo(program, arguments) { RedirectStandardError = true })!;
+        Assert.Contains("Transfer finished with success", await cli.StandardError.ReadToEndAsync(), StringComparison.Ordinal);
+        await cli.WaitForExitAsync();
     }
 }
