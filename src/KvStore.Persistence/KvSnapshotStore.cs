@@ -20,11 +20,14 @@ internal sealed class KvSnapshotStore(Config config) : SnapshotStore
 {
     private readonly JournalStore _store = JournalStore.Of(Context.System, config.GetString("write-plugin"));
     private readonly ConcurrentDictionary<string, Task> _lastOperations = [];
-    private readonly ConcurrentDictionary<SnapshotMetadata, bool> _failedSaves = [];
+
+    /// <summary>Whether the message that is being handled asks to delete one snapshot.</summary>
+    private bool _isDeleteRequested;
 
     protected override bool AroundReceive(Receive receive, object message)
     {
         using var trace = TracingMailbox.EnterTraceOf(message);
+        _isDeleteRequested = message is DeleteSnapshot;
         return base.AroundReceive(receive, message);
     }
 
@@ -48,26 +51,18 @@ internal sealed class KvSnapshotStore(Config config) : SnapshotStore
 
     protected override async Task SaveAsync(SnapshotMetadata metadata, object snapshot, CancellationToken cancellationToken)
     {
-        try
-        {
-            // Serialized at once, because the actor may go on to change its state.
-            var bytes = _store.Serializer.OfSnapshot(snapshot);
-            await InOrder(metadata.PersistenceId, (journal, id) => Upload(journal, id, metadata, bytes));
-        }
-        catch
-        {
-            _failedSaves[metadata] = true;
-            throw;
-        }
+        // Serialized at once, because the actor may go on to change its state.
+        var bytes = _store.Serializer.OfSnapshot(snapshot);
+        await InOrder(metadata.PersistenceId, (journal, id) => Upload(journal, id, metadata, bytes));
     }
 
     /// <summary>
-    /// Akka.Persistence also calls this after a failed save. That must delete nothing: the snapshot with this sequence number
-    /// is complete, whether it is an earlier one or this one, and its events may be gone.
+    /// Akka.Persistence also calls this after a failed save, even one that its circuit breaker has rejected or timed out. That
+    /// must delete nothing: a snapshot with this sequence number is complete, and its events may be gone.
     /// </summary>
     protected override Task DeleteAsync(SnapshotMetadata metadata, CancellationToken cancellationToken)
     {
-        if (_failedSaves.TryRemove(metadata, out _)) return Task.CompletedTask;
+        if (!_isDeleteRequested) return Task.CompletedTask;
         var (number, time) = (Math.Max(0, metadata.SequenceNr), metadata.Timestamp.Ticks);
         return Delete(
             metadata.PersistenceId, new SnapshotCriteria(number, number, 0, time == 0 ? DateTime.MaxValue.Ticks : time));

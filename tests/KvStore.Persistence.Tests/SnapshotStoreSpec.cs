@@ -86,6 +86,15 @@ public sealed class SnapshotStoreSpec(SharedCluster shared) : PluginSpec(shared.
         Assert.Equal([1], await Stored());
     }
 
+    /// <summary>The circuit breaker sends this message if it rejects a save, or stops waiting for it.</summary>
+    [Fact]
+    public async Task A_save_that_fails_in_the_circuit_breaker_deletes_nothing()
+    {
+        await Save(Of(1), "kept");
+        await Ask<SaveSnapshotFailure>(new SaveSnapshotFailure(new SnapshotMetadata("a", 1, At(2)), new TimeoutException()));
+        Assert.Equal([1], await Stored());
+    }
+
     private static DateTime At(long second) => Start.AddSeconds(second);
 
     private static SnapshotMetadata Of(long number) => new("a", number, At(number));
