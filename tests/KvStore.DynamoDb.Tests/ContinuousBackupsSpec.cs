@@ -27,6 +27,7 @@ public sealed class ContinuousBackupsSpec(PortNode node) : IAsyncLifetime
 
         const string update = "{'TableName':'followed','PointInTimeRecoverySpecification':{'PointInTimeRecoveryEnabled':";
         await node.Port.Do("UpdateContinuousBackups", update + "true}}");
+        Assert.Contains("--keep", await node.Port.Refuse("UpdateContinuousBackups", update + "true,'RecoveryPeriodInDays':35}}"));
         Assert.Contains("--stop", await node.Port.Refuse("UpdateContinuousBackups", update + "false}}"));
         await Send(HttpMethod.Delete, Reader);
         Assert.Equal("DISABLED", $"{(await Recovery())["PointInTimeRecoveryStatus"]}");

@@ -49,6 +49,8 @@ internal sealed class ContinuousBackups(
             throw TableException.Validation(
                 "A continuous backup covers all tables of this cluster. Nothing was changed. "
                 + "Set PointInTimeRecoveryEnabled to true, or end the backup with kv backup DEST --stop.");
+        var setsPeriod = enables && call.Json.GetProperty(Recovery).Member(EchoedProtection.Days) is not null;
+        if (setsPeriod && !protection.IsAccepted) throw Unsupported.RecoveryPeriod.Refuse(EchoedProtection.Days);
         if (!protection.IsAccepted) return ReplyOf(table, backup);
         table = await tables.UpdateTable(
             table.Name, old => EchoedProtection.WithRecovery(old, call.Json, enables), call.Invocation)

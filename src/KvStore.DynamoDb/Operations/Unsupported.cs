@@ -28,6 +28,9 @@ internal sealed record Unsupported(string Feature, string Advice, string Names =
     public static readonly Unsupported EnablingRecovery =
         new(PointInTimeRecovery.Feature, $"{PointInTimeRecovery.Advice} {OrEcho}");
 
+    public static readonly Unsupported RecoveryPeriod =
+        new("a recovery period for each table", $"Leave it out, and set the period with kv backup --follow --keep. {OrEcho}");
+
     public static readonly Unsupported Vectors = new("vector indexes", "Leave out the index.", "SearchVectors");
 
     private static readonly Unsupported[] All =
