@@ -58,12 +58,14 @@ internal static class BackupReport
         if (removed.Count > 0) Console.WriteLine($"removed: {string.Join(", ", removed)}");
     }
 
-    /// <returns>The exit code, which indicates failure if a manifest cannot be read.</returns>
+    /// <returns>The exit code, which indicates failure if a file is missing or damaged.</returns>
     public static int List(BackupFolder folder, bool asJson)
     {
         var table = new TextTable("backup", "begun", "nodes", "buckets", "keys", "size", "sure", "items", "events");
         List<object> backups = [], unreadable = [];
         var found = Check(folder);
+        // A running backup may have pruned files after the check had read the catalog.
+        if (found.Objects.Any()) found = Check(folder);
         foreach (var name in folder.Names())
         {
             if (!folder.TryRead(name, out var backup, out var problem))
@@ -93,7 +95,9 @@ internal static class BackupReport
         var (intervals, gaps, events) = (timeline.Intervals, timeline.Gaps, timeline.Events);
         if (asJson) Json.Write(new { schema = 1, folder = folder.Path, backups, unreadable, intervals, gaps, events });
         else timeline.Write();
-        return unreadable.Count == 0 ? ExitCode.Done : ExitCode.Failed;
+        foreach (var hole in found.Holes)
+            HttpVerb.Remark($"warning: {hole.Name}: {hole.Problem}. Run {Installation.Kv} verify {folder.Path}");
+        return unreadable.Count == 0 && !found.Objects.Any() ? ExitCode.Done : ExitCode.Failed;
     }
 
     /// <summary>Returns the sum of a backup's buckets.</summary>

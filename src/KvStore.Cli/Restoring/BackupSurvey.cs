@@ -37,6 +37,9 @@ internal sealed class BackupSurvey(MergedBackup backup, RestoreSelection selecti
     /// <summary>A description of the data that cannot be restored, or null if there is none.</summary>
     public string? Loss => _lost.Count > 0 ? $"{_lost.Count} partitions have no complete, readable copy" : _oversized;
 
+    /// <summary>The selected keys or tables of which the backup has no value.</summary>
+    public IReadOnlySet<Key> Missing => _missing;
+
     /// <summary>The event journals, by bucket.</summary>
     public Dictionary<BucketName, SavedJournal> Journals { get; } = [];
 
@@ -64,7 +67,6 @@ internal sealed class BackupSurvey(MergedBackup backup, RestoreSelection selecti
         if (_oversized is not null) yield return $"{_oversized}. Such keys are left out.";
         foreach (var bucket in backup.WithForeignKeys)
             yield return $"the reserved bucket '{bucket}' has keys that the store did not write. They are left out.";
-        foreach (var key in _missing.Order()) yield return $"the backup has no value of the key {key}.";
         foreach (var key in _unfinished)
             yield return $"the backup has only a part of the key {key.Key} of bucket '{key.Bucket}', which was being restored or "
                 + "imported. Once restored, it gets TRYAGAIN until you import it, restore it from another backup, or delete it.";

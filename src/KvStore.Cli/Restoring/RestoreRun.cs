@@ -196,6 +196,11 @@ internal sealed class RestoreRun(SavedCluster saved, TargetCluster target, Resto
                 ExitCode.Absent,
                 $"backup {Manifest.Name} has no such key in bucket {string.Join(", ", Selection.Buckets)}; nothing was changed. "
                 + "--bucket NAME looks in another bucket, --at or --backup in an older backup.");
+        if (survey.Missing.Count > 0)
+            throw new CliException(
+                ExitCode.Absent,
+                $"backup {Manifest.Name} does not have {string.Join(", ", survey.Missing.Order())}; nothing was changed. "
+                + "Leave out what it lacks, or choose an earlier time with --at or --backup.");
     }
 
     /// <summary>A restore deletes nothing, so what was written after the backup's time would be mixed with it.</summary>

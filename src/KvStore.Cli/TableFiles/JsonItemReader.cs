@@ -37,8 +37,11 @@ internal sealed class JsonItemReader(TextReader text, ItemConverter converter, b
             if (pieces.Current.IsSplit) _assumed.Clear();
         }
         if (IsStopped) yield break;
-        if (_hasMorePages)
-            diagnostics.Note("The last page has a LastEvaluatedKey or NextToken, so the table may have more items.");
+        if (_hasMorePages && !allowsUnfinished)
+            diagnostics.Mistake(
+                _pieces.Line,
+                "The last page has a LastEvaluatedKey or NextToken, so the table may have more items. "
+                + "Add the remaining pages, or add --allow-unfinished to import it anyway.");
         if (_openStreams > 0 && !allowsUnfinished)
             diagnostics.Mistake(
                 _pieces.Line,

@@ -36,6 +36,32 @@ public sealed class IncompleteBackupSpec
     }
 
     [Fact]
+    public async Task A_restore_changes_nothing_if_the_backup_lacks_one_of_the_named_keys()
+    {
+        await using var node = await CommandNode.Start();
+        node.Ask("default", "SET a 1");
+        await node.Kv($"backup {node.PathOf("backups")}");
+        node.Ask("default", "DEL a");
+
+        await node.Kv($"restore {node.PathOf("backups")} --key a --key typo --yes", ExitCode.Absent);
+
+        await node.Says($"restore {node.PathOf("backups")} --key a --yes", "1 restored");
+    }
+
+    [Fact]
+    public async Task The_check_of_a_backup_fails_if_a_file_is_missing()
+    {
+        await using var node = await CommandNode.Start();
+        var folder = new BackupFolder(node.PathOf("backups"), RealFileSystem.Instance);
+        await node.Kv($"backup {folder.Path}");
+        await node.Kv($"backup {folder.Path} --list");
+
+        File.Delete(folder.PathOf(folder.Read().Files.First()));
+
+        await node.Kv($"backup {folder.Path} --list", ExitCode.Failed);
+    }
+
+    [Fact]
     public async Task A_backup_that_cannot_remove_the_old_files_is_kept_and_does_not_succeed()
     {
         await using var node = await CommandNode.Start();

@@ -75,7 +75,7 @@ public sealed class TableFilesSpec
     public void An_incomplete_input_is_named(string text, string words)
     {
         var (_, findings) = Read(Encoding.UTF8.GetBytes(text));
-        Assert.Contains(words, Assert.Single(findings.Mistakes.Concat(findings.Notes)), StringComparison.Ordinal);
+        Assert.Contains(words, Assert.Single(findings.Mistakes), StringComparison.Ordinal);
     }
 
     [Theory]
