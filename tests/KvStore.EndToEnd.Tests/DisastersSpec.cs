@@ -118,6 +118,7 @@ public sealed partial class DisastersSpec : IDisposable
         for (var node = 1; node <= 3; node++) bank.Start(node);
         for (var node = 1; node <= 3; node++) await bank.UntilHealthy(node);
         await Deposit("before");
+        await UntilProjected(deposits: 1);
         (await Programs.Kv("repair", "--wait", "--node", bank.StoreOf(1))).EnsureSuccess("kv repair");
         var lost = await Task.WhenAll(
             Enumerable.Range(2, 2).Select(async node => $"{(await bank.Api(node).Get("status")).GetProperty("node_id")}"));
@@ -128,12 +129,18 @@ public sealed partial class DisastersSpec : IDisposable
         Assert.Contains(lost[0], (await Programs.Kv(recover)).Errors, StringComparison.Ordinal);
         await Confirm(typed => Programs.Kv(typed, [.. recover, "--accept-risk", "--lost", .. lost]));
         bank.Start(1, $"--seeds={bank.Contact(1)}");
-        await bank.UntilHealthy(1);
         await Deposit("after");
 
         Assert.Equal(2, (await bank.Get(1, "accounts/a/deposits")).GetArrayLength());
-        await Waiting.Until(
-            async () => (await bank.Get(1, "totals")).GetProperty("deposits").GetInt64() == 2, "the projection continues");
+        await UntilProjected(deposits: 2);
+        Assert.Contains("has rewound", $"{await bank.Get(1, "totals/status")}", StringComparison.Ordinal);
+        bank.Network.AdmitsClients = true;
+        (await Programs.Kv("delete", "$projection/defect", "--bucket", "projection-totals", "--node", bank.StoreOf(1)))
+            .EnsureSuccess("kv delete");
+        await bank.UntilHealthy(1);
+
+        Task UntilProjected(int deposits) => Waiting.Until(
+            async () => (await bank.Get(1, "totals")).GetProperty("deposits").GetInt64() == deposits, "the projection continues");
 
         Task Deposit(string id) => Waiting.Until(
             async () => await bank.Ask(HttpMethod.Put, 1, $"accounts/a/deposits/{id}?amount=1") is not null, "a deposit");

@@ -96,28 +96,58 @@ public sealed class JournalRestoreSpec : IAsyncLifetime
     public async Task A_projection_refuses_a_new_journal_and_continues_in_the_restored_one()
     {
         await Group.Start();
-        var projection = new KvProjection(
-            Host.System, "count", async (_, keys) => keys.Put("events", await keys.GetAsync<int>("events") + 1), new());
+        var projection = Counter("count");
         await Host.AskDiary("saved");
-        await CatchUp();
+        await CatchUp(projection);
         await Kv("backup saved", 0, "");
         await StartAfresh(Diary.Read);
-        Assert.Matches("Rebuild it", (await Assert.ThrowsAsync<KvException>(CatchUp)).Message);
+        Assert.Matches("Rebuild it", (await Assert.ThrowsAsync<KvException>(() => CatchUp(projection))).Message);
 
         await Kv($"{Selected} --replace", 0, "in place of an unused one");
         await Reopen();
         await Host.AskDiary("later");
-        await CatchUp();
+        Assert.Null(await CatchUp(projection));
         Assert.Equal(2, await projection.GetAsync<int>("events"));
+    }
 
-        async Task CatchUp()
+    [Fact]
+    public async Task Only_a_projection_that_is_ahead_of_the_restored_journal_has_a_problem()
+    {
+        await Group.Start();
+        var (level, ahead) = (Counter("level"), Counter("ahead"));
+        await Host.AskDiary("deleted");
+        await CatchUp(level);
+        await (await level.Journal.Open()).Delete(Key.Of("diary"), to: 1);
+        await Kv("backup saved", 0, "");
+        await Host.AskDiary("lost");
+        await CatchUp(ahead);
+        await StartAfresh(Diary.Read);
+        await Kv($"{Selected} --replace", 0, "in place of an unused one");
+        await Reopen();
+
+        Assert.Matches("restored.*Rebuild", (await ahead.GetStatusAsync()).Problem);
+        await Host.AskDiary("later");
+        Assert.Null(await CatchUp(level));
+        Assert.Matches("restored.*Rebuild", await CatchUp(ahead));
+        await ahead.RebuildAsync();
+        Assert.Null(await CatchUp(ahead));
+        Assert.Equal(1, await ahead.GetAsync<int>("events"));
+    }
+
+    /// <summary>Returns the problem that the projection has then.</summary>
+    private static async Task<string?> CatchUp(KvProjection projection)
+    {
+        using var tooLong = new CancellationTokenSource(HangGuard.Timeout);
+        var runner = projection.NewRunner();
+        while (true)
         {
-            using var tooLong = new CancellationTokenSource(HangGuard.Timeout);
-            var runner = projection.NewRunner();
-            do await runner.Step(tooLong.Token);
-            while ((await projection.GetStatusAsync(tooLong.Token)).Lag > 0);
+            await runner.Step(tooLong.Token);
+            if (await projection.GetStatusAsync(tooLong.Token) is { Lag: 0 } status) return status.Problem;
         }
     }
+
+    private KvProjection Counter(string name) =>
+        new(Host.System, name, async (_, keys) => keys.Put("events", await keys.GetAsync<int>("events") + 1), new());
 
     private async Task StartAfresh(string command)
     {

@@ -89,6 +89,7 @@ public sealed class ProjectionSpec(SharedCluster shared) : PluginSpec(shared.Nod
     [Trait("Run", "Release")]
     public async Task A_projection_continues_from_a_given_offset_and_state_which_a_rebuild_discards()
     {
+        await CatchUp(Projection(Count));
         await Write("a", 1, 1, 2, 4);
         await Assert.ThrowsAsync<KvException>(() => CatchUp(Projection(Count, new() { StartAfter = 4 })));
         var projection = Projection(Count, new() { StartAfter = 2 });
@@ -115,6 +116,49 @@ public sealed class ProjectionSpec(SharedCluster shared) : PluginSpec(shared.Nod
         Assert.Equal(1, (await tagged.GetStatusAsync()).Lag);
         await CatchUp(tagged);
         Assert.Equal((2, 0, 2), await State(tagged));
+        Assert.Null((await tagged.GetStatusAsync()).Problem);
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    [Trait("Run", "Release")]
+    public async Task An_event_that_is_deleted_before_it_is_handled_is_a_problem_until_that_is_cleared(bool isLast)
+    {
+        var projection = Projection(Count);
+        await CatchUp(projection);
+        await Write("a", 1, 1, 2);
+        await Delete("a", isLast ? 2 : 1);
+        Assert.Equal(1, (await projection.GetStatusAsync()).Lag);
+
+        await CatchUp(projection);
+        await Write("a", 3, 4);
+        await CatchUp(projection);
+        Assert.Equal((3, 0, isLast ? 4 : 6), await State(projection));
+        Assert.Matches(@"deleted before.*\$projection/defect", (await projection.GetStatusAsync()).Problem);
+
+        if (isLast) await projection.RebuildAsync();
+        else await Cluster.Client.Bucket<string>(projection.Bucket).DeleteAsync("$projection/defect");
+        await CatchUp(projection);
+        Assert.Null((await projection.GetStatusAsync()).Problem);
+    }
+
+    [Fact]
+    [Trait("Run", "Release")]
+    public async Task Events_that_are_deleted_before_the_start_or_after_they_are_handled_are_no_problem()
+    {
+        await Write("a", 1, 1);
+        await Write("b", 1, 2, 4);
+        await Delete("b", 2);
+        var projection = Projection(Count);
+        await CatchUp(projection);
+        await Write("a", 2, 8);
+        await CatchUp(projection);
+        await Delete("a", 2);
+        await CatchUp(projection);
+
+        Assert.Equal((4, 0, 9), await State(projection));
+        Assert.Null((await projection.GetStatusAsync()).Problem);
     }
 
     [Fact]

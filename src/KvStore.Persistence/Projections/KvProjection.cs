@@ -96,7 +96,10 @@ public sealed class KvProjection
         string key, IValueSerializer<T>? serializer = null, CancellationToken cancellationToken = default) =>
         CallerContext.Without(() => Store.Get(key, serializer, cancellationToken));
 
-    /// <summary>Returns the progress. With a lag of 0, the keys include every event that was confirmed before the call.</summary>
+    /// <summary>
+    /// Returns the progress. With a lag of 0 and no problem, the keys include every event that was confirmed before the call,
+    /// except those that were already deleted when the projection or its last rebuild began.
+    /// </summary>
     public Task<ProjectionStatus> GetStatusAsync(CancellationToken cancellationToken = default) =>
         CallerContext.Without(() => ReadStatus(cancellationToken).WaitAsync(cancellationToken));
 
@@ -125,17 +128,31 @@ public sealed class KvProjection
     private async Task<ProjectionStatus> ReadStatus(CancellationToken cancelled)
     {
         ClientTelemetry.IsPolling = true;
-        var reader = (await Journal.Open()).Reader;
+        var journal = await Journal.Open();
+        var reader = journal.Reader;
         await reader.AwaitIndex(Index);
-        var (position, problem) = (await Store.Position(cancelled), await Store.Problem(cancelled));
+        var position = await Store.Position(cancelled);
+        var problem = await Store.Problem(cancelled) ?? await ReadDefect(journal, position, cancelled);
         var (after, last, lag) = (position.Offset, long.MaxValue, 0);
         while (after < last && lag < MaxLag)
         {
             var page = await reader.Entries(Index, after);
             (after, last, lag) = (page.Reached, page.LastOffset, lag + page.Entries.Count);
         }
-        lag = Math.Clamp(lag, position.IsClearing ? 1 : 0, MaxLag);
+        // The runner has yet to find out whether it has missed deleted events.
+        var hasUncheckedOffsets = position.CheckedTo is not null && position.Passed < last;
+        lag = Math.Clamp(lag, position.IsClearing || hasUncheckedOffsets ? 1 : 0, MaxLag);
         return new ProjectionStatus { Offset = position.Offset, LastOffset = last, Lag = lag, Problem = problem };
+    }
+
+    /// <summary>A restore or a rewind is reported at once, although no runner may have stored its defect yet.</summary>
+    private async Task<string?> ReadDefect(OpenJournal journal, ProjectionPosition position, CancellationToken cancelled)
+    {
+        var defect = await Store.Defect(cancelled) ?? await (await IndexHistory.Read(journal, Index)).FindLostEvents(position);
+        return defect is null
+            ? null
+            : $"{defect} The projection continues. Rebuild it from the stored events, or correct its keys and run: "
+                + $"kv delete '{ProjectionStore.DefectKey}' --bucket {Bucket}";
     }
 
     internal sealed class Registry : IExtension

@@ -6,7 +6,7 @@ public sealed class KvProjectionOptions
     /// <summary>The tag of the events; null for all events. After a change, the projection must be rebuilt.</summary>
     public string? Tag { get; init; }
 
-    /// <summary>The offset after which a new projection begins. It is ignored after the first commit, and by a rebuild.</summary>
+    /// <summary>The offset after which a new projection begins. It is ignored once it has an offset, and by a rebuild.</summary>
     public long StartAfter { get; init; }
 
     /// <summary>The journal; null for the default one, or else <see cref="KvPersistence.JournalId"/>.</summary>

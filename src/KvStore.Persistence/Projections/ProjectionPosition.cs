@@ -1,3 +1,4 @@
+using System.Text.Json.Serialization;
 using KvStore.Persistence.Storage;
 
 namespace KvStore.Persistence.Projections;
@@ -10,6 +11,19 @@ internal sealed record ProjectionPosition(string? Tag, long Offset)
     /// <summary>The journal that the offset belongs to; null before the first commit, and in a position of 0.5.0.</summary>
     public JournalIdentity? Journal { get; init; }
 
+    /// <summary>
+    /// Missing events up to this offset are not reported: they were gone when the pass began, or their gap has been checked.
+    /// Null before the first commit of a pass, and in a position of 0.5.0.
+    /// </summary>
+    public long? CheckedTo { get; init; }
+
+    /// <summary>The epoch of the journal's last rewind before this commit, or null.</summary>
+    public string? Rewind { get; init; }
+
+    /// <summary>The offset after which the projection expects an event for every offset.</summary>
+    [JsonIgnore]
+    public long Passed => Math.Max(Offset, CheckedTo ?? 0);
+
     /// <summary>Distinguishes the same offset before and after a rebuild.</summary>
     public int Rebuilds { get; init; }
 
@@ -20,5 +34,6 @@ internal sealed record ProjectionPosition(string? Tag, long Offset)
     public IReadOnlyList<string> NewKeys { get; init; } = [];
 
     public bool IsSameAs(ProjectionPosition other) =>
-        (Tag, Offset, Rebuilds, IsClearing) == (other.Tag, other.Offset, other.Rebuilds, other.IsClearing);
+        (Tag, Offset, CheckedTo, Rebuilds, IsClearing)
+        == (other.Tag, other.Offset, other.CheckedTo, other.Rebuilds, other.IsClearing);
 }

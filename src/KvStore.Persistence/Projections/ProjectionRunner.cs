@@ -11,7 +11,8 @@ namespace KvStore.Persistence.Projections;
 /// <summary>
 /// Advances a projection by one batch at a time. Several runners of one projection may exist at once. Not thread-safe.
 /// <para>Invariants: (1) Each step starts from the stored position, so a commit with an unknown outcome needs no special
-/// treatment. (2) A batch ends between stored events, never between the parts into which an adapter splits one.</para>
+/// treatment. (2) A batch ends between stored events, never between the parts into which an adapter splits one. (3) The
+/// commit that moves the position past a missed or lost event also stores a defect.</para>
 /// </summary>
 internal sealed class ProjectionRunner(
     ActorSystem system, KvProjection projection, Func<EventEnvelope, IProjectionTransaction, Task> handler)
@@ -25,6 +26,7 @@ internal sealed class ProjectionRunner(
     private readonly ProjectionStore _store = projection.Store;
     private readonly Queue<FoundEvent> _page = new();
     private EventIndexCursor? _cursor;
+    private IndexHistory? _history;
 
     /// <summary>The journal that the cursor reads.</summary>
     private JournalIdentity? _journal;
@@ -73,29 +75,53 @@ internal sealed class ProjectionRunner(
                 $"The projection's offset belongs to {Describe(position.Tag)}, not to {Describe(projection.Options.Tag)}. "
                 + "Nothing was changed. Rebuild it, or give it another name.");
         if (position.IsClearing) return await Clear(position, stopping);
-        if (_cursor is null || _journal != journal.Identity || _position?.IsSameAs(position) != true)
+        if (_cursor is null || _history is null || _journal != journal.Identity || _position?.IsSameAs(position) != true)
         {
             await RequireSameJournal(journal, position);
+            _history = await IndexHistory.Read(journal, projection.Index);
             _journal = journal.Identity;
             _cursor = new EventIndexCursor(journal, projection.Index, Offset.Sequence(position.Offset), isLive: true);
             _position = position;
             _page.Clear();
         }
+        var adopted = await _history.Adopt(position);
         if (_page.Count == 0) (await _cursor.Next()).ForEach(_page.Enqueue);
 
-        // An idle projection that has not stored its journal's identity would not notice that the journal is emptied.
-        var lacksIdentity = position.Offset > 0 && position.Journal != _journal;
-        if (_page.Count == 0 && !lacksIdentity) return true;
-        await _store.AwaitNewKeys(position, stopping);
-        var identified = position with { Journal = _journal };
-        _position = _page.Count == 0
-            ? await _store.Commit(position, _ => Task.FromResult(identified), stopping)
-            : await CommitBatch(identified, stopping);
+        // Even an idle or failing projection stores it, or it would not notice that events are deleted or the journal is emptied.
+        if (adopted != position)
+        {
+            _position = await Move(position, adopted, await _history.FindLostEvents(position), stopping);
+            if (_position is null) return false;
+            position = _position;
+        }
+        if (_page.Count > 0) _position = await CommitBatch(position, _history, stopping);
+        else if (_cursor.Reached > position.Passed)
+        {
+            var defect = await _history.FindMissedEvents(position.Passed, _cursor.Reached);
+            _position = await Move(position, position with { CheckedTo = _cursor.Reached }, defect, stopping);
+        }
         return _position is not null;
     }
 
-    private async Task<ProjectionPosition?> CommitBatch(ProjectionPosition position, CancellationToken stopping)
+    /// <summary>Replaces the position without handling an event.</summary>
+    private async Task<ProjectionPosition?> Move(
+        ProjectionPosition position, ProjectionPosition next, string? defect, CancellationToken stopping)
     {
+        await _store.AwaitNewKeys(position, stopping);
+        return await _store.Commit(
+            position,
+            keys =>
+            {
+                keys.Record(defect);
+                return Task.FromResult(next);
+            },
+            stopping);
+    }
+
+    private async Task<ProjectionPosition?> CommitBatch(
+        ProjectionPosition position, IndexHistory history, CancellationToken stopping)
+    {
+        await _store.AwaitNewKeys(position, stopping);
         ClientTelemetry.IsPolling = false;
         using var span = Spans.StartActivity($"project {projection.Name}", ActivityKind.Consumer);
         var (client, last) = (projection.Journal.Client, _page.Peek());
@@ -115,10 +141,13 @@ internal sealed class ProjectionRunner(
         async Task<ProjectionPosition> Handle(ProjectionTransaction keys)
         {
             var until = client.Now + BatchTime;
+            var passed = position.Passed;
             do
             {
                 stopping.ThrowIfCancellationRequested();
                 last = _page.Dequeue();
+                keys.Record(await history.FindMissedEvents(passed, through: last.Offset - 1));
+                passed = Math.Max(passed, last.Offset);
                 foreach (var envelope in _queries.EnvelopesOf(last)) await handler(envelope, keys);
             }
             while (_page.TryPeek(out var next) && next.Offset != _suspect && last.Offset != _suspect
@@ -141,6 +170,7 @@ internal sealed class ProjectionRunner(
             keys =>
             {
                 Array.ForEach(doomed, keys.Delete);
+                keys.ClearDefect();
                 return Task.FromResult(next);
             },
             stopping);

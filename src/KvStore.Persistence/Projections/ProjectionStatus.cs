@@ -10,10 +10,14 @@ public sealed class ProjectionStatus
     public long LastOffset { get; init; }
 
     /// <summary>
-    /// The number of stored events after <see cref="Offset"/>, counted up to 10,000. At least 1 while a rebuild deletes keys.
+    /// The number of stored events after <see cref="Offset"/>, counted up to 10,000. At least 1 while a rebuild deletes keys,
+    /// or while the projection has yet to pass a gap in the offsets.
     /// </summary>
     public int Lag { get; init; }
 
-    /// <summary>Why the projection's last attempt failed; null if it succeeded.</summary>
+    /// <summary>
+    /// Why the projection's last attempt failed, or why its keys may be wrong: it has missed deleted events, or has handled
+    /// events that the journal has lost. Null if there is no problem.
+    /// </summary>
     public string? Problem { get; init; }
 }

@@ -15,6 +15,9 @@ internal sealed class ProjectionStore(KvClient client, BucketName bucket, KvProj
 {
     public const string Prefix = "$projection/";
 
+    /// <summary>Says why the keys may be wrong. It stays until a rebuild or an operator deletes it.</summary>
+    public const string DefectKey = Prefix + "defect";
+
     private const string PositionKey = Prefix + "position", ProblemKey = Prefix + "problem";
     private const int MaxProblemLength = 2000;
 
@@ -35,7 +38,7 @@ internal sealed class ProjectionStore(KvClient client, BucketName bucket, KvProj
             : (await KeysOf(serializer).Read(CheckedArguments.KeyOf(key), repairs: false, cancelled)).Value;
 
     public async Task<ProjectionPosition> Position(CancellationToken cancelled) =>
-        await Get<ProjectionPosition>(PositionKey, serializer: null, cancelled) ?? _initial;
+        OrInitial(await Get<ProjectionPosition>(PositionKey, serializer: null, cancelled));
 
     /// <summary>A commit may not have reached all its partitions. A read waits for that, unlike a listing.</summary>
     public Task AwaitNewKeys(ProjectionPosition position, CancellationToken cancelled) =>
@@ -55,7 +58,8 @@ internal sealed class ProjectionStore(KvClient client, BucketName bucket, KvProj
         async Task Run(IBucketTransaction<byte[]> keys)
         {
             var stored = await keys.GetAsync(PositionKey);
-            if (!expected.IsSameAs(stored is null ? _initial : positions.Deserialize(Key.Of(PositionKey), stored))) return;
+            var current = OrInitial(stored is null ? null : positions.Deserialize(Key.Of(PositionKey), stored));
+            if (!expected.IsSameAs(current)) return;
             var typed = new ProjectionTransaction(this, keys, cancelled);
             var reached = await body(typed);
             var ring = await client.RequireRing(isFresh: false, cancelled);
@@ -71,10 +75,12 @@ internal sealed class ProjectionStore(KvClient client, BucketName bucket, KvProj
         await client.Bucket<ProjectionPosition>(bucket.Value).UpdateAsync(PositionKey, at => Cleared(at ?? _initial), cancelled);
 
         ProjectionPosition Cleared(ProjectionPosition at) =>
-            at with { Tag = options.Tag, Offset = 0, Rebuilds = at.Rebuilds + 1, IsClearing = true };
+            at with { Tag = options.Tag, Offset = 0, CheckedTo = null, Rebuilds = at.Rebuilds + 1, IsClearing = true };
     }
 
     public Task<string?> Problem(CancellationToken cancelled) => Get<string>(ProblemKey, serializer: null, cancelled);
+
+    public Task<string?> Defect(CancellationToken cancelled) => Get<string>(DefectKey, serializer: null, cancelled);
 
     /// <summary>Stores the last failure, or null after a success, for the application's other processes.</summary>
     public async Task Report(string? problem, CancellationToken cancelled)
@@ -83,5 +89,13 @@ internal sealed class ProjectionStore(KvClient client, BucketName bucket, KvProj
         if (problem == await Problem(cancelled)) return;
         if (problem is null) await _bytes.DeleteAsync(ProblemKey, cancelled);
         else await client.Bucket<string>(bucket.Value).SetAsync(ProblemKey, problem, cancelled);
+    }
+
+    /// <summary>A projection that has only waited for its first event still follows a change of its options.</summary>
+    private ProjectionPosition OrInitial(ProjectionPosition? stored)
+    {
+        if (stored is null) return _initial;
+        var hasOtherOptions = stored.Tag != options.Tag || options.StartAfter > 0;
+        return stored is { Offset: 0, Rebuilds: 0 } && hasOtherOptions ? _initial : stored;
     }
 }

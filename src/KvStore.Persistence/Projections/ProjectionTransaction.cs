@@ -50,6 +50,14 @@ internal sealed class ProjectionTransaction(ProjectionStore store, IBucketTransa
         _written.Remove(key);
     }
 
+    /// <summary>Stores a defect, if there is one, in the commit that moves the position past its cause.</summary>
+    public void Record(string? defect)
+    {
+        if (defect is not null) keys.Put(ProjectionStore.DefectKey, store.KeysOf<string>(null).Serialize(defect).ToArray());
+    }
+
+    public void ClearDefect() => keys.Delete(ProjectionStore.DefectKey);
+
     private bool Use(string key) => ProjectionStore.IsReserved(key)
         ? throw new ArgumentException($"Keys that begin with {ProjectionStore.Prefix} are reserved. Use another.", nameof(key))
         : _used.Add(key);

@@ -21,6 +21,9 @@ internal sealed class EventIndexCursor(OpenJournal journal, Key index, Offset? s
 
     public bool IsAtEnd => _position >= _end && _unfetched.Count == 0;
 
+    /// <summary>The offset up to which every stored event has been returned.</summary>
+    public long Reached => _unfetched.TryPeek(out var next) ? next.Entry.Offset - 1 : _position ?? 0;
+
     public async Task<List<FoundEvent>> Next()
     {
         _position ??= await Begin();

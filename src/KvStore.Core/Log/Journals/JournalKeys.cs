@@ -21,6 +21,8 @@ internal static class JournalKeys
 
     public const byte CounterArea = (byte)'c', SnapshotArea = (byte)'s', PartArea = (byte)'p', TombstoneArea = (byte)'x';
 
+    public const byte RestoredToArea = (byte)'b';
+
     public static readonly Key AllEvents = Key.Of("all"), PersistenceIds = Key.Of("ids");
 
     /// <summary>In a slice, the number of its last chunk. In an index, its last offset.</summary>
@@ -59,6 +61,9 @@ internal static class JournalKeys
 
     /// <summary>The head that a purge leaves, under a key that does not contain the id.</summary>
     public static byte[] Tombstone(Key id) => [TombstoneArea, .. HashOf(id.Span)];
+
+    /// <summary>In slice 0 of a restored journal, the offset up to which an index is that of the original journal.</summary>
+    public static byte[] RestoredTo(Key index) => [RestoredToArea, .. HashOf(index.Span)];
 
     public static byte[] HashOf(ReadOnlySpan<byte> name) => SHA256.HashData(name)[..16];
 

@@ -14,6 +14,10 @@ internal sealed class JournalRepair
     private readonly long[] _lastChunks = new long[JournalLayout.Shards];
     private readonly Dictionary<(Key Index, int Slice), long> _indexedTo = [];
     private readonly Dictionary<Key, long> _lastOffsets = [];
+
+    /// <summary>For each index that loses chunks, the offset before the first one.</summary>
+    private readonly Dictionary<Key, long> _intactTo = [];
+
     private readonly List<(Key Index, int Slice, long Chunk, IndexEntry Entry)> _missing = [];
 
     public void Survey(Key partitionKey, Row row)
@@ -37,8 +41,7 @@ internal sealed class JournalRepair
             return row.Key switch
             {
                 [JournalKeys.ChunkOffsetArea, var source, ..] => JournalKeys.NumberOf(row.Key) <= _lastChunks[source],
-                [JournalKeys.ChunkArea, ..] => IndexChunk.Decode(row.Value, lastOffset: 0) is var chunk
-                    && (chunk.IsImported || chunk.Number <= _lastChunks[chunk.Slice]),
+                [JournalKeys.ChunkArea, ..] => KeepChunk(partitionKey, row),
                 _ => false,
             };
         }
@@ -54,13 +57,16 @@ internal sealed class JournalRepair
             foreach (var index in IndexUpdates.IndexesOf(stored, layout.IndexesAll))
                 Require(index, slice, chunk, new IndexEntry(JournalKeys.IdOf(row.Key), stored.SequenceNr, row.Value.Length));
         }
-        return !row.Key.AsSpan().SequenceEqual(JournalKeys.OffsetFloor) && row.Key is not [ImportEvents.RunArea];
+        var isOfEarlierRestore =
+            row.Key.AsSpan().SequenceEqual(JournalKeys.OffsetFloor) || row.Key[0] == JournalKeys.RestoredToArea;
+        return !isOfEarlierRestore && row.Key is not [ImportEvents.RunArea];
     }
 
     /// <summary>
     /// Returns the counter of each index, the chunks that it lacked, and each slice's floor for the indexes that do not exist
     /// yet. The offsets continue far above those of the backup, because the original journal went on, and a reader that has saved
-    /// one of its later offsets must not skip new events.
+    /// one of its later offsets must not skip new events. Slice 0 records where each index ended, so that such a reader can
+    /// tell that it has seen events that are lost.
     /// </summary>
     /// <param name="layout">The journal's layout.</param>
     /// <param name="restoredAt">The start of the restore, in milliseconds since 1970.</param>
@@ -71,6 +77,11 @@ internal sealed class JournalRepair
         var encoded = JournalKeys.EncodeFloor(floor, backup);
         for (var slice = 0; slice < layout.Slices; slice++)
             yield return (JournalKeys.Slice(slice), new SortedRow(JournalKeys.OffsetFloor, encoded));
+        foreach (var (index, last) in _lastOffsets)
+        {
+            var end = JournalKeys.EncodeCounter(_intactTo.GetValueOrDefault(index, last));
+            yield return (JournalKeys.Slice(0), new SortedRow(JournalKeys.RestoredTo(index), end));
+        }
         var missing = _missing.ToLookup(one => one.Index);
         foreach (var index in _lastOffsets.Keys.Union(missing.Select(group => group.Key)))
         {
@@ -85,6 +96,14 @@ internal sealed class JournalRepair
             }
             yield return (index, new SortedRow(JournalKeys.Counter, JournalKeys.EncodeCounter(offset)));
         }
+    }
+
+    private bool KeepChunk(Key index, Row row)
+    {
+        var chunk = IndexChunk.Decode(row.Value, JournalKeys.NumberOf(row.Key));
+        if (chunk.IsImported || chunk.Number <= _lastChunks[chunk.Slice]) return true;
+        _intactTo.TryAdd(index, chunk.Entries[0].Offset - 1);
+        return false;
     }
 
     private void Require(Key index, int slice, long chunk, IndexEntry entry)
