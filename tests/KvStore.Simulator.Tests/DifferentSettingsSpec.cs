@@ -162,6 +162,25 @@ public sealed class DifferentSettingsSpec : IDisposable
         Assert.Contains("kv-store.cluster.members", refusal.Message, StringComparison.Ordinal);
     });
 
+    [Fact]
+    public void A_node_accepts_an_edit_to_manual_membership_only_after_the_command() => _world.Run(async () =>
+    {
+        const string automatic = "kv-store.cluster.membership = automatic", manual = "kv-store.cluster.membership = manual";
+        for (var node = 0; node < 3; node++) _cluster.Set(node, automatic);
+        await Found();
+        await _world.Delay(Settling);
+
+        var refusal = await Assert.ThrowsAsync<Node.NodeStoppedException>(() => Restart(0, manual));
+
+        Assert.Matches("membership is manual, but the cluster has automatic.*kv membership", refusal.Message);
+        await Restart(0, automatic);
+        await _cluster.Connected();
+        await _cluster.Node(0)!.RingOwner.Ask(new RingCommands.SetMembership(IsAutomatic: false), Timeout.InfiniteTimeSpan);
+        await _cluster.Settled();
+        await Restart(0, manual);
+        await Restart(1, automatic);
+    });
+
     private async Task Found()
     {
         await _cluster.StartAll();

@@ -83,6 +83,27 @@ public sealed class SiteChangesSpec
         await AssertLeadersIn("b", world, sites);
     }, settings: Small + "kv-store.cluster.sites = []");
 
+    [Fact]
+    public void A_node_accepts_edited_sites_only_after_the_command() => SiteScript.Run("abc", async (_, sites) =>
+    {
+        var refusal = await Assert.ThrowsAsync<Node.NodeStoppedException>(() => Restart("[b, a, c]"));
+        Assert.Matches(@"sites is \[b, a, c\], but the cluster has \[a, b, c\].*kv sites", refusal.Message);
+
+        await Restart("[a, b, c]");
+        await sites.Nodes.Connected();
+        await Do(sites, new RingCommands.SetSites(["b", "a", "c"]));
+        await sites.Nodes.Settled();
+        await Restart("[a, b, c]");
+        await Restart("[b, a, c]");
+
+        async Task Restart(string order)
+        {
+            await sites.Nodes.Stop(2);
+            sites.Nodes.Set(2, $"kv-store.cluster.sites = {order}");
+            await sites.Nodes.Start(2);
+        }
+    }, settings: Small);
+
     [Theory]
     [InlineData("aab", false)]
     [InlineData("abc", true)]

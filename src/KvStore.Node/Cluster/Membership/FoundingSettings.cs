@@ -7,10 +7,12 @@ namespace KvStore.Node.Membership;
 
 /// <summary>
 /// Compares the settings that take effect only when a cluster is created with that cluster's ring. Pure.
-/// <para>Invariant: a default value never conflicts, because a node that joins need not repeat the founders' settings.</para>
+/// <para>Invariant: an unchanged default never conflicts, because a new node need not repeat the founders' settings.</para>
 /// </summary>
 internal static class FoundingSettings
 {
+    private const string Membership = "kv-store.cluster.membership", BucketRemedy = "change the bucket with kv bucket";
+
     /// <summary>Returns why the node must not start: it asks for something that its cluster can never provide. Or null.</summary>
     /// <param name="settings">The node's settings.</param>
     /// <param name="ring">The present ring.</param>
@@ -38,23 +40,30 @@ internal static class FoundingSettings
     /// <param name="accepted">The <see cref="Lines"/> of the last start.</param>
     public static string? RefusalOfEdits(NodeSettings settings, Ring ring, string[] accepted)
     {
-        var edited = Array.FindAll(BucketSettings(settings, ring), setting => !accepted.Contains(setting.Line));
-        return Conflicts(edited) is { } conflicts
-            ? $"{conflicts} Such a setting applies only to a new cluster. This node stops, and its data is intact. Undo the "
-                + "edit, start the node, and change the bucket with kv bucket."
-            : null;
+        // Manual membership is the default, but an edit to it asks the cluster to stop removing nodes.
+        var ignored = Array.FindAll(
+            ChangeableSettings(settings, ring),
+            setting => !accepted.Contains(setting.Line) && (setting.Path == Membership ? setting.Differs : setting.IsConflict));
+        return ignored.Length == 0
+            ? null
+            : $"{Describe(ignored)} Such a setting applies only to a new cluster. This node stops, and its data is intact. Undo "
+                + $"the edit, start the node, and {Remedies(ignored)}.";
     }
 
     /// <summary>Returns the settings that a later start compares with its own.</summary>
     public static IEnumerable<string> Lines(NodeSettings settings, Ring ring) =>
-        BucketSettings(settings, ring).Select(setting => setting.Line);
+        ChangeableSettings(settings, ring).Select(setting => setting.Line);
 
     /// <summary>Returns a warning about the other conflicts, which a command may have caused. Or null.</summary>
-    public static string? Warning(NodeSettings settings, Ring ring) => Conflicts(BucketSettings(settings, ring)) is { } conflicts
-        ? $"{conflicts} Such a setting applies only to a new cluster. Remove it, or change the bucket with kv bucket."
-        : null;
+    public static string? Warning(NodeSettings settings, Ring ring)
+    {
+        var ignored = Array.FindAll(ChangeableSettings(settings, ring), setting => setting.IsConflict);
+        return ignored.Length == 0
+            ? null
+            : $"{Describe(ignored)} Such a setting applies only to a new cluster. Remove it, or {Remedies(ignored)}.";
+    }
 
-    private static Comparison[] BucketSettings(NodeSettings settings, Ring ring)
+    private static Comparison[] ChangeableSettings(NodeSettings settings, Ring ring)
     {
         var bucket = ring.Buckets.Find(BucketName.Default)!;
         return
@@ -68,26 +77,55 @@ internal static class FoundingSettings
             new(
                 "kv-store.cluster.split-brain-protection", OnOrOff(settings.Cluster.SplitBrainProtection),
                 OnOrOff(bucket.SplitBrainProtection)),
+            MembershipOf(settings.Cluster, ring),
+            SitesOf(settings.Cluster, ring),
         ];
     }
 
     private static string? Conflicts(params Comparison[] settings)
     {
-        var conflicts = Array.FindAll(settings, setting => setting.Configured != setting.Actual && !setting.IsDefault);
-        return conflicts.Length == 0 ? null : string.Join(' ', conflicts.Select(setting => setting.Description));
+        var conflicts = Array.FindAll(settings, setting => setting.IsConflict);
+        return conflicts.Length == 0 ? null : Describe(conflicts);
     }
+
+    private static string Describe(Comparison[] conflicts) => string.Join(' ', conflicts.Select(setting => setting.Description));
+
+    private static string Remedies(Comparison[] conflicts) =>
+        string.Join(", and ", conflicts.Select(setting => setting.Remedy).Distinct());
+
+    /// <summary>A ring without a mode follows the setting.</summary>
+    private static Comparison MembershipOf(ClusterSettings cluster, Ring ring)
+    {
+        var isAutomatic = ring.Membership == MembershipMode.Unset ? cluster.IsMembershipAutomatic : ring.IsAutomatic;
+        return new(Membership, NameOf(cluster.IsMembershipAutomatic), NameOf(isAutomatic), "change the mode with kv membership");
+
+        static string NameOf(bool automatic) => automatic ? "automatic" : "manual";
+    }
+
+    /// <summary>A ring that has never had sites adopts the setting.</summary>
+    private static Comparison SitesOf(ClusterSettings cluster, Ring ring) => new(
+        "kv-store.cluster.sites", ListOf(cluster.Sites), ListOf(ring.ChosenSites ?? cluster.Sites),
+        "change the sites with kv sites");
+
+    private static string ListOf(IEnumerable<string> names) => $"[{string.Join(", ", names)}]";
 
     private static Comparison PolicyOf(NodeSettings settings, BucketDefinition bucket) =>
         new("kv-store.cluster.policy", PolicyNames.Of(settings.Cluster.Policy), PolicyNames.Of(bucket.Policy));
 
     private static string OnOrOff(bool flag) => flag ? "on" : "off";
 
-    private sealed record Comparison(string Path, string Configured, string Actual)
+    private sealed record Comparison(string Path, string Configured, string Actual, string Remedy = BucketRemedy)
     {
-        public bool IsDefault => Configured == ConfigurationFiles.Reference.GetString(Path);
+        public bool Differs => Configured != Actual;
+
+        public bool IsConflict => Differs && Configured != Default;
 
         public string Line => $"{Path}={Configured}";
 
         public string Description => $"{Path} is {Configured}, but the cluster has {Actual}.";
+
+        private string Default => ConfigurationFiles.Reference.GetValue(Path).IsArray()
+            ? ListOf(ConfigurationFiles.Reference.GetStringList(Path))
+            : ConfigurationFiles.Reference.GetString(Path);
     }
 }
