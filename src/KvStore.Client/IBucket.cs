@@ -77,7 +77,7 @@ public interface IBucket<T>
 
     /// <summary>
     /// Reads and writes up to 4,096 keys atomically. It is faster if they share a hash tag, as <c>{bank}anna</c> and
-    /// <c>{bank}ben</c> do. Below cluster version 5 they must.
+    /// <c>{bank}ben</c> do.
     /// </summary>
     /// <param name="body">Runs again if a key that it has read has changed meanwhile. If it throws, nothing is written.</param>
     /// <param name="cancellationToken">Cancels the wait.</param>

@@ -4,7 +4,6 @@ using KvStore.Client.Requests;
 using KvStore.Core.Buckets;
 using KvStore.Core.Coordination;
 using KvStore.Core.Identity;
-using KvStore.Core.Placement;
 using KvStore.Core.StrongCalls;
 using KvStore.Transport;
 
@@ -72,9 +71,8 @@ public sealed partial class KvClient
         BucketName name, long maxBytes, WhenFull whenFull, CancellationToken cancellationToken = default)
     {
         ArgumentOutOfRangeException.ThrowIfNegative(maxBytes);
-        return CallerContext.Without(() => Alter(
-            name, ClusterVersion.V5, "Size limits need", change => change with { MaxBytes = maxBytes, WhenFull = whenFull },
-            cancellationToken));
+        return CallerContext.Without(
+            () => Alter(name, change => change with { MaxBytes = maxBytes, WhenFull = whenFull }, cancellationToken));
     }
 
     /// <summary>
@@ -87,9 +85,7 @@ public sealed partial class KvClient
     /// <exception cref="AskTimeoutException">No node replied with the bucket's settings. Nothing was changed.</exception>
     public Task<BucketResult> SetSplitBrainProtectionAsync(
         BucketName name, bool enabled, CancellationToken cancellationToken = default) =>
-        CallerContext.Without(() => Alter(
-            name, ClusterVersion.V6, "Split-brain protection needs", change => change with { SplitBrainProtection = enabled },
-            cancellationToken));
+        CallerContext.Without(() => Alter(name, change => change with { SplitBrainProtection = enabled }, cancellationToken));
 
     /// <summary>Deletes all keys of a bucket at one ring epoch. Later writes are kept.</summary>
     /// <param name="name">The bucket's name.</param>
@@ -128,14 +124,11 @@ public sealed partial class KvClient
             new BucketChange.Create(name, policy, numbers, defaultTtl) { Placement = placement }, cancelled);
     }
 
-    /// <summary>Alters a setting that needs a cluster version, and keeps the bucket's quorum and time to live.</summary>
+    /// <summary>Alters a setting, and keeps the bucket's quorum and time to live.</summary>
     private async Task<BucketResult> Alter(
-        BucketName name, int clusterVersion, string whatNeedsIt, Func<BucketChange.Alter, BucketChange.Alter> edit,
-        CancellationToken cancelled)
+        BucketName name, Func<BucketChange.Alter, BucketChange.Alter> edit, CancellationToken cancelled)
     {
         var ring = await RingOf(ClientActor.AskRing.Instance);
-        if (ring.Level < clusterVersion)
-            return Refused($"{whatNeedsIt} cluster version {clusterVersion}. Nothing was changed. Finish the upgrade first.");
         if (ring.Buckets.Find(name) is not { } bucket)
             return Refused($"There is no bucket '{name}'. Nothing was changed. Create it first.");
         return await ChangeBucketAsync(edit(new BucketChange.Alter(name, bucket.Quorum, bucket.DefaultTtl)), cancelled);

@@ -5,7 +5,7 @@ using KvStore.Commands.Calls;
 using KvStore.Commands.Codecs;
 using KvStore.Core.Identity;
 using KvStore.Core.Objects;
-using KvStore.Core.Placement;
+using KvStore.Core.RollingUpgrade;
 using KvStore.Core.StrongCalls;
 using KvStore.Transport;
 using static KvStore.Client.Requests.CheckedArguments;
@@ -110,7 +110,7 @@ public sealed partial class KvClient
             yield return MembersOf(page, ObjectType.SortedSet);
             if (page.Next is null) yield break;
             var ring = await RequireRing(isFresh: false, cancelled);
-            request = ring.Level >= ClusterVersion.V7
+            request = Version7.PagesAfterMembers(ring.Level)
                 ? MemberPage.AskAfter(key.Key, PageSize, PageOrder.Lowest, page.Members[^1])
                 : MemberPage.Ask(key.Key, PageSize, PageOrder.Lowest, page.NextIndex);
         }
@@ -146,7 +146,7 @@ public sealed partial class KvClient
         });
     }
 
-    /// <summary>Runs a transaction whose keys are not colocated. It needs cluster version 5.</summary>
+    /// <summary>Runs a transaction whose keys are not colocated. </summary>
     internal Task<CommandOutcome> InvokeSpanning(BucketKey first, Invocation transaction, CancellationToken cancelled)
     {
         CheckSize(transaction);
@@ -166,8 +166,8 @@ public sealed partial class KvClient
     }
 
     /// <summary>
-    /// Deletes a strong key of any type. The register's own delete leaves objects alone, because programs of earlier releases
-    /// send it too, so an object is deleted with DEL. DEL returns no version, which is therefore read afterwards.
+    /// Deletes a strong key of any type. A plain delete leaves objects alone, so an object is deleted with DEL. DEL returns no
+    /// version, which is therefore read afterwards.
     /// </summary>
     internal Task<StrongResult> DeleteStrong(BucketName bucket, Key key, CancellationToken cancelled)
     {

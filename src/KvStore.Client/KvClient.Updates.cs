@@ -1,6 +1,5 @@
 using System.Diagnostics.CodeAnalysis;
 using Akka.Actor;
-using KvStore.Client.Connection;
 using KvStore.Client.Requests;
 using KvStore.Commands;
 using KvStore.Commands.Calls;
@@ -196,24 +195,18 @@ public sealed partial class KvClient
 
     private async Task<CommandOutcome> Run(BucketKey key, Invocation invocation, TimeSpan deadline, CancellationToken cancelled)
     {
-        var (bytes, isRead) = (InvocationCodec.Encode(invocation), ObjectCalls.OnlyReads(invocation));
-        var outcome = await Sent();
-        if (outcome != CommandOutcome.NotYet || deadline - Now is not { Ticks: > 0 } maxWait) return outcome;
-        try
+        var rest = deadline - Now;
+        if (rest <= TimeSpan.Zero)
         {
-            // The cluster version may have risen since this client last fetched the ring.
-            await Ask<ClientActor.RingKnown>(ClientActor.AskRing.Instance, maxWait, cancelled);
+            return ConnectionProblem is { } problem
+                ? new CommandOutcome(WriteStatus.NotDone, problem)
+                : CommandOutcome.Of(last: null, mayBeApplied: false, attempts: 0);
         }
-        catch (AskTimeoutException)
+        var call = new CommandCall(key, InvocationCodec.Encode(invocation), rest)
         {
-            return outcome;
-        }
-        return await Sent();
-
-        async Task<CommandOutcome> Sent() => deadline - Now is { Ticks: > 0 } rest
-            ? await Ask<CommandOutcome>(
-                new CommandCall(key, bytes, rest) { IsRead = isRead, Name = invocation.Name }, cancelled)
-            : ConnectionProblem is { } problem ? new CommandOutcome(WriteStatus.NotDone, problem)
-            : CommandOutcome.Of(last: null, mayBeApplied: false, attempts: 0);
+            IsRead = ObjectCalls.OnlyReads(invocation),
+            Name = invocation.Name,
+        };
+        return await Ask<CommandOutcome>(call, cancelled);
     }
 }

@@ -71,9 +71,8 @@ internal readonly record struct KeyValue(bool Exists, ReadOnlyMemory<byte> Bytes
         new(true, default, expiresAt) { Type = members.Type, Members = members };
 
     /// <summary>Returns the value of a strong key.</summary>
-    public static KeyValue Of(RegisterValue value) => PackedMembers.Of(value.Type, value.Data) is { } packed
-        ? new(true, default, value.ExpiresAt, value.Version) { Type = packed.Type, Members = packed.Members }
-        : new(value.Data is not null, value.Data ?? default, value.ExpiresAt, value.Version);
+    public static KeyValue Of(VersionedData value) =>
+        new(value.Data is not null, value.Data ?? default, ExpiresAt: 0, value.Version);
 
     /// <summary>Returns the value of an eventually consistent key, the latest of its siblings, unless that has expired.</summary>
     /// <param name="state">The key's stored state.</param>

@@ -242,7 +242,7 @@ internal static class DataKeys
     public static (byte[] Begin, byte[] End) RegistersOf(PartitionId partition) =>
         (Registers(partition), InPartition(partition, RegisterArea + 1));
 
-    /// <summary>The <see cref="Core.Registers.RegisterFloor"/> that summarizes a partition's removed registers.</summary>
+    /// <summary>The record that summarizes a partition's removed registers.</summary>
     public static byte[] Floor(PartitionId partition) => InPartition(partition, FloorArea);
 
     /// <summary>Returns the partition of a key that belongs to one.</summary>

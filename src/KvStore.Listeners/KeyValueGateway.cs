@@ -121,8 +121,7 @@ internal sealed class KeyValueGateway(
         ReservesSentinelChannels = PubSub.ReservesSentinelChannels,
     };
 
-    public ClientProtocol.Get Get(BucketKey key) =>
-        new(NextRequest(), key, settings.Timeouts.Request) { KnowsObjects = true, KnowsStreams = true, KnowsArrays = true };
+    public ClientProtocol.Get Get(BucketKey key) => new(NextRequest(), key, settings.Timeouts.Request);
 
     /// <summary>Creates a write that replaces the key's content, whatever its type. A null value deletes.</summary>
     public ClientProtocol.Put Put(BucketKey key, ReadOnlyMemory<byte>? value, long expiresAt = 0) =>

@@ -21,17 +21,14 @@ using KvStore.Node.Images;
 using KvStore.Node.Links;
 using KvStore.Node.Maintenance;
 using KvStore.Node.Membership;
-using KvStore.Node.Migration;
 using KvStore.Node.PartitionLogs;
 using KvStore.Node.PubSub;
-using KvStore.Node.Registers;
 using KvStore.Node.Repair;
 using KvStore.Node.Replication;
 using KvStore.Node.RingOwner;
 using KvStore.Node.Sending;
 using KvStore.Node.Settings;
 using KvStore.Node.SizeLimits;
-using KvStore.Node.SloppyCommit;
 using KvStore.Node.Transactions;
 using KvStore.Storage;
 using KvStore.Tables.Calls;
@@ -80,7 +77,7 @@ internal sealed class NodeComponents
         var settings = _node.Settings;
         StartAnnouncements();
         var replication = Replication();
-        var replicas = StartPart(ReplicasActor.Props(replication, AcceptorActor.Props), "replicas");
+        var replicas = StartPart(ReplicasActor.Props(replication), "replicas");
         Dispatcher.Gossip = StartPart(GossipActor.Props(_node, _ringOwner, Storage), "gossip");
         Dispatcher.Health = StartPart(HealthActor.Props(_node, _node.Admission.OnReplicas), "health");
         Dispatcher.PubSub = StartPart(PubSubActor.Props(_node, _node.PubSub), "pubsub");
@@ -107,7 +104,6 @@ internal sealed class NodeComponents
             Observers = [_node.Announcements.Events, new ScriptPublisher(_node.PubSub)],
             ReceiversOf = _node.PubSub.ReceiversOf,
             ReservesSentinelChannels = () => _node.PubSub.ReservesSentinelChannels,
-            WhyNotServing = () => _node.WhyNotServing,
             Transactions = () => _transactions!,
             Clients = () => _node.Clients,
         };
@@ -204,7 +200,6 @@ internal sealed class NodeComponents
         var limit = Math.Max(1, _node.Settings.Limits.RequestsInFlight / shards);
         _transactions = TransactionShards.AddressOf(requests, [.. Enumerable.Range(0, shards).Select(i => StartPart(
             TransactionsActor.Props(requests, coordinator, _node.Start.Number, limit, i), TransactionShards.NameOf(i)))]);
-        StartPart(SloppyRecoveryActor.Props(requests, coordinator, _node.Start.Number), "sloppy-recovery");
     }
 
     /// <summary>Starts the components that need Akka.Remote or Akka.Cluster, if the actor system has them.</summary>
@@ -240,6 +235,5 @@ internal sealed class NodeComponents
         var decisions = Dispatcher.Decisions = StartPart(DecisionsActor.Props(context), "decisions");
         requests.Logs.Parent = StartPart(LogsActor.Props(context with { Decisions = decisions }), "logs");
         Dispatcher.Logs = requests.Logs;
-        StartPart(MigrationActor.Props(context), "migration");
     }
 }

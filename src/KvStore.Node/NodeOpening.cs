@@ -154,9 +154,8 @@ internal static class NodeOpening
         // In memory, every start is a first start. A caller that supplies its own file system controls what persists.
         if (settings.Storage.InMemory && startup.FileSystem is RealFileSystem)
             startup = startup with { FileSystem = new MemoryFileSystem(), Init = true };
-        // The ring owner refuses to start if the stored ring is below the lowest version too.
         if (settings.Cluster.MaxLevel is { } held)
-            startup = startup with { Highest = Math.Min(Math.Max(held, ClusterVersion.Lowest), startup.Highest) };
+            startup = startup with { Highest = Math.Min(held, startup.Highest) };
         if (settings.Cluster.InitialNodes == 0 || !startup.FreshId.IsNone) return startup;
         // The actor system's UID is random, and no two nodes start at one address at the same time.
         var address = System.Text.Encoding.UTF8.GetBytes($"{((ExtendedActorSystem)system).Provider.DefaultAddress}");

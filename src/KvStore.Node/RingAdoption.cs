@@ -1,15 +1,12 @@
 using Akka.Actor;
-using Akka.Event;
+using KvStore.Core;
 using KvStore.Core.Links;
 using KvStore.Core.Placement;
 using KvStore.Data;
 using KvStore.Node.Disk;
-using KvStore.Node.Gossip;
 using KvStore.Node.Health;
 using KvStore.Node.Links;
 using KvStore.Node.Membership;
-using KvStore.Storage;
-using KvStore.Wire;
 
 namespace KvStore.Node;
 
@@ -19,14 +16,11 @@ namespace KvStore.Node;
 /// <para>Invariant: no component that serves data starts before the data is bound to its cluster.</para>
 /// </summary>
 internal sealed class RingAdoption(
-    NodeContext node, NodeComponents components, NodeRetirement retirement, IActorContext supervisor, ITimerScheduler timers,
-    ILoggingAdapter log)
+    NodeContext node, NodeComponents components, NodeRetirement retirement, IActorContext supervisor, ITimerScheduler timers)
 {
     private static readonly TimeSpan LogFlushTimeout = TimeSpan.FromSeconds(10);
-    private static readonly TimeSpan CheckVersionEvery = TimeSpan.FromSeconds(5);
 
     private PeerIdentity? _identity;
-    private string? _loggedWait;
     private bool _isStopping;
 
     /// <summary>
@@ -34,6 +28,7 @@ internal sealed class RingAdoption(
     /// </summary>
     public void OnRing(Ring ring)
     {
+        Invariant.Check(ClusterVersion.IsServed(ring), "an old ring is converted or refused before it is adopted");
         if (components.Started is null)
         {
             if (_isStopping) return;
@@ -41,30 +36,14 @@ internal sealed class RingAdoption(
             if (!isRecorded) return;
         }
         if (_identity is null) node.Network.Introduce(ring.Cluster, node.Self.Id, node.JoinsByItself);
-        if (_identity is null && node.Settings.Cluster.MaxLevel is < ClusterVersion.Lowest and var held)
-            log.Warning(
-                "kv-store.node.max-cluster-version = {Held} is treated as {Lowest}, "
-                + "the lowest cluster version that this release serves",
-                held, ClusterVersion.Lowest);
-        node.Disk.OnClusterVersion(ring.Level);
+        node.Disk.UseCurrentFormats();
         node.Moves.Measure();
         retirement.OnRing(ring);
         OpenLinks(ring);
-        if (ring.Level >= ClusterVersion.V6) node.Disk.Data.History.Begin(_identity!.Process);
+        node.Disk.Data.History.Begin(_identity!.Process);
         if (components.Started is null && ring.Contains(node.Self.Id)) components.StartParts(ring, _identity!);
         if (!_isStopping) components.Limits?.OnRing(ring);
         components.Dispatcher.PubSub?.Tell(PeersChanged.Instance);
-        if (VersionGate.IsOpen(ring)) timers.Cancel(CheckVersion.Instance);
-        else if (!timers.IsTimerActive(CheckVersion.Instance))
-            timers.StartPeriodicTimer(CheckVersion.Instance, CheckVersion.Instance, CheckVersionEvery);
-    }
-
-    /// <summary>Logs why the node serves no requests, whenever the reason has changed.</summary>
-    public void LogWait()
-    {
-        if (node.WhyNotServing is not { } why || why == _loggedWait) return;
-        _loggedWait = why;
-        log.Warning("This node does not serve requests yet. {Why}", why);
     }
 
     /// <summary>No component may start after the disk is closed.</summary>
@@ -110,10 +89,5 @@ internal sealed class RingAdoption(
                 _identity, peer, node.Settings.Links, components.Dispatcher, node.Counters, node.Network, node.Ring);
             node.Peers.OnLinkOpened(peer, supervisor.ActorOf(props, PeerLinkActor.NameOf(peer.Node)), node.Settings.Shards > 1);
         }
-    }
-
-    public sealed class CheckVersion : ILocalMessage
-    {
-        public static readonly CheckVersion Instance = new();
     }
 }

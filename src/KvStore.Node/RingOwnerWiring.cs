@@ -1,5 +1,4 @@
 using Akka.Actor;
-using KvStore.Core.Placement;
 using KvStore.Node.Disk;
 using KvStore.Node.Links;
 using KvStore.Node.Membership;
@@ -27,7 +26,6 @@ internal static class RingOwnerWiring
         RequiredRewinds = node.Disk.Data.History.RequiredRewinds,
         MeasureDisk = replyTo => storage.Tell(new DiskUseJob(replyTo, node.FileSystem, node.Settings.Storage.Directory)),
         Highest = node.Highest,
-        IsHeldBelowLowest = node.Settings.Cluster.MaxLevel < ClusterVersion.Lowest,
         Coordinator = () => dispatcher.Coordinator,
         HandshakeVersionOf = node.Peers.ClusterVersionOf,
         Descriptions = node.Descriptions,

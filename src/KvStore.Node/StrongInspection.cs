@@ -1,18 +1,14 @@
 using Akka.Actor;
 using KvStore.Core.Calls;
 using KvStore.Core.Identity;
-using KvStore.Core.Paxos;
 using KvStore.Core.Placement;
-using KvStore.Core.Registers;
 using KvStore.Core.Strong;
-using KvStore.Core.StrongCalls;
 using KvStore.Wire;
 
 namespace KvStore.Node;
 
 /// <summary>
-/// Reads each primary's copy of a strong key separately, for an operator: its row in the partition's log, or its register if it
-/// has not been migrated. It changes nothing, and no ballot is promised. Thread-safe.
+/// Reads each primary's copy of a strong key separately, for an operator. It changes nothing. Thread-safe.
 /// </summary>
 internal static class StrongInspection
 {
@@ -23,18 +19,11 @@ internal static class StrongInspection
 
     private static async Task<InspectedCopy> Ask(KvNode node, Ring ring, PartitionId partition, BucketKey key, NodeId primary)
     {
-        var (copy, timeout) = (new InspectedCopy(primary), node.Settings.Timeouts.Replica);
+        var copy = new InspectedCopy(primary);
+        var inspect = new LogProtocol.InspectKey(ring.Epoch, partition, key);
         try
         {
-            if (ring.LogsSince is not null)
-            {
-                copy = With(copy,
-                    await node.LogOf(primary, partition).Ask(new LogProtocol.InspectKey(ring.Epoch, partition, key), timeout));
-                if (copy is not { Copy: null, Refusal: Refusal.None } || !ring.IsMigratingBucket(ring.Buckets.Find(key.Bucket)!))
-                    return copy;
-            }
-            var read = new ReplicaProtocol.ReadRegister(ring.Epoch, partition, key, Ballot.None);
-            return With(copy, await node.ReplicasOf(primary).Ask(read, timeout));
+            return With(copy, await node.LogOf(primary, partition).Ask(inspect, node.Settings.Timeouts.Replica));
         }
         catch (AskTimeoutException)
         {
@@ -45,8 +34,6 @@ internal static class StrongInspection
     private static InspectedCopy With(InspectedCopy copy, object reply) => reply switch
     {
         LogProtocol.KeyInspected row => copy with { Copy = row.Copy, Slot = row.Slot, IsCopying = !row.IsComplete },
-        ReplicaProtocol.RegisterAnswered { Reply: AcceptorReply<RegisterValue>.ReadReply { Value: { } value } register } =>
-            copy with { Copy = RegisterImport.CopyOf(value), Slot = null, Accepted = register.AcceptedAt },
         ReplicaProtocol.ReplicaRefused refused => copy with { Refusal = refused.Refusal },
         _ => copy,
     };
@@ -58,11 +45,8 @@ internal sealed record InspectedCopy(NodeId Node)
     /// <summary>Null if the node has no record of the key, or did not reply.</summary>
     public StrongCopy? Copy { get; init; }
 
-    /// <summary>The last slot that the node's log has applied; null for a register.</summary>
+    /// <summary>The last slot that the node's log has applied; null if it did not reply.</summary>
     public ulong? Slot { get; init; }
-
-    /// <summary>The ballot of a register's value; null for a row.</summary>
-    public Ballot? Accepted { get; init; }
 
     /// <summary>Whether the node's log is taking a copy, so that its rows may be stale.</summary>
     public bool IsCopying { get; init; }

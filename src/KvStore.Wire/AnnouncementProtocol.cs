@@ -4,10 +4,7 @@ using KvStore.Core.Identity;
 
 namespace KvStore.Wire;
 
-/// <summary>
-/// The messages that announce changes, from cluster version 4. Those between nodes are one-way, and have their own sequence
-/// numbers.
-/// </summary>
+/// <summary>The messages that announce changes. Those between nodes are one-way, and have their own sequence numbers.</summary>
 internal static class AnnouncementProtocol
 {
     public sealed record RegisterInterests(Registration Content) : IWireMessage;
@@ -25,9 +22,6 @@ internal static class AnnouncementProtocol
     /// <param name="Ends">Whether the client ends the watch instead.</param>
     public sealed record Watch(RequestId Request, RequestId Id, ulong Replies, Interest Interest, bool Ends) : IWireMessage
     {
-        public const string NotYet =
-            "Keys can be watched only after all nodes have been updated. Nothing was done. See kv status.";
-
         public static readonly TimeSpan MaxWait = TimeSpan.FromSeconds(2);
     }
 

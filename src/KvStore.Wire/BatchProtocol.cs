@@ -1,13 +1,12 @@
 using System.Collections.Immutable;
 using Akka.Actor;
 using KvStore.Core.Identity;
-using KvStore.Core.Placement;
 
 namespace KvStore.Wire;
 
 /// <summary>
-/// The messages that carry many reads or writes, across partitions, to the replicas of one node. Sent to other nodes only from
-/// <see cref="ClusterVersion.V5"/>. Their arrays do not change once they are sent.
+/// The messages that carry many reads or writes, across partitions, to the replicas of one node.
+/// Their arrays do not change once they are sent.
 /// <para>Each entry means what its message in <see cref="ReplicaProtocol"/> would mean alone. The replies arrive in one or more
 /// <see cref="EntryReplies"/>, so an entry that must wait delays no other. A bare <see cref="ReplicaProtocol.ReplicaRefused"/>
 /// applies to all entries that have no reply yet.</para>
@@ -36,9 +35,6 @@ internal static class BatchProtocol
     /// <summary>Small states for a primary, in order. No entry is for a fallback.</summary>
     public sealed record StoreKeys(ReplicaProtocol.StoreReplica[] Entries) : IReplicaBatch, IWireMessage
     {
-        /// <summary>Whether a flag may stand for the condition of an overwrite, which needs cluster version 6.</summary>
-        public bool FlagsOverwrites { get; init; }
-
         public int Count => Entries.Length;
 
         public PartitionId PartitionOf(int index) => Entries[index].Partition;
@@ -53,7 +49,7 @@ internal static class BatchProtocol
     /// <param name="Partition">The key's partition.</param>
     /// <param name="Key">The key.</param>
     /// <param name="MaxBytes">The largest state that the reply may have; 0 for no limit.</param>
-    /// <param name="AcceptsHeader">Whether another replica sends the value. Sent from <see cref="ClusterVersion.V6"/>.</param>
+    /// <param name="AcceptsHeader">Whether another replica sends the value.</param>
     public readonly record struct ReadEntry(PartitionId Partition, BucketKey Key, int MaxBytes = 0, bool AcceptsHeader = false);
 
     /// <param name="Index">The entry's index in its batch.</param>

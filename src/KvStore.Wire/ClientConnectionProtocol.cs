@@ -4,8 +4,8 @@ using KvStore.Core.Identity;
 namespace KvStore.Wire;
 
 /// <summary>
-/// The messages that the two ends of a client's direct connection exchange, from cluster version 4. They log the client in, and
-/// give each request a deadline on the node's monotonic clock, so the two clocks need not agree.
+/// The messages that the two ends of a client's direct connection exchange. They log the client in, and give each request a
+/// deadline on the node's monotonic clock, so the two clocks need not agree.
 /// </summary>
 internal static class ClientConnectionProtocol
 {
@@ -26,7 +26,7 @@ internal static class ClientConnectionProtocol
     /// <summary>
     /// The optional first message of a connection. The reply is <see cref="LoggedIn"/> or <see cref="LoginRefused"/>.
     /// </summary>
-    /// <param name="Request">Any id, so that a node of an earlier release can reply that it cannot read the message.</param>
+    /// <param name="Request">Any id, for the reply to a message that the node cannot read.</param>
     /// <param name="User">The account's name.</param>
     /// <param name="Password">Empty to log in with the connection's certificate.</param>
     public sealed record Login(RequestId Request, string User, string Password) : IWireMessage

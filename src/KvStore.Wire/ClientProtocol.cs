@@ -31,7 +31,7 @@ internal static class ClientProtocol
     {
         /// <summary>
         /// The largest reply for which a port has memory, or 0 if the sender reserves none. A request with a larger reply changes
-        /// nothing, and returns the size. Set from cluster version 5, and never sent for a <see cref="Get"/>.
+        /// nothing, and returns the size. Never sent for a <see cref="Get"/>.
         /// </summary>
         int ReplyLimit { get; set; }
     }
@@ -65,17 +65,8 @@ internal static class ClientProtocol
         /// </summary>
         public bool WantsContext { get; init; }
 
-        /// <summary>
-        /// Whether the sender can read a state with cells or totals. If not, it receives a plain state, or
-        /// <see cref="BadRequest.WrongType"/> if the key has no plain form.
-        /// </summary>
-        public bool KnowsObjects { get; init; }
-
-        /// <summary>The same for a state with a stream or with expiries of fields, which release 0.2.0 cannot read.</summary>
-        public bool KnowsStreams { get; init; }
-
-        /// <summary>The same for a state with an array, which release 0.3.0 cannot read.</summary>
-        public bool KnowsArrays { get; init; }
+        /// <summary>Whether the sender cannot read every type of value, and is refused. Only the decoder sets it.</summary>
+        public bool IsFromOldClient { get; init; }
 
         /// <summary>Whether the read does not count as a use of the key. Only a node's ports set it; it is not sent.</summary>
         public bool IsInspection { get; init; }
@@ -196,10 +187,7 @@ internal static class ClientProtocol
     /// <summary>The result of an operation on a strong key.</summary>
     public sealed record StrongKeyDone(RequestId Request, RegisterOutcome Outcome) : IWireMessage;
 
-    /// <summary>
-    /// Runs a command at the leader of its key. The reply is <see cref="CommandDone"/>. Sent and forwarded only from cluster
-    /// version <see cref="ClusterVersion.Commands"/>.
-    /// </summary>
+    /// <summary>Runs a command at the leader of its key. The reply is <see cref="CommandDone"/>.</summary>
     /// <param name="Request">The request id, which is the same for every attempt.</param>
     /// <param name="Key">The key that the command operates on.</param>
     /// <param name="Invocation">The encoded command, or another <see cref="InvocationKind"/>.</param>
@@ -243,9 +231,7 @@ internal static class ClientProtocol
     public sealed record ListKeys(RequestId Request, BucketName Bucket, ScanPosition From, int Max, TimeSpan Budget)
         : IClientRequest
     {
-        /// <summary>
-        /// The type of keys to list; null for all. Nodes apply it from cluster version <see cref="ClusterVersion.Objects"/>.
-        /// </summary>
+        /// <summary>The type of keys to list; null for all.</summary>
         public ObjectType? Only { get; init; }
 
         /// <summary>Keys that do not match this glob pattern may be left out. It is not sent over the network.</summary>

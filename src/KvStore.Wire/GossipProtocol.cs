@@ -12,7 +12,7 @@ internal static class GossipProtocol
     /// </summary>
     public sealed record Gossip(NodeId From, GossipMessage Message) : IWireMessage
     {
-        /// <summary>Null from releases before 0.3.0, which also skip it when they read.</summary>
+        /// <summary>The sender's clock, or null.</summary>
         public ClockStamp? Clock { get; init; }
     }
 }

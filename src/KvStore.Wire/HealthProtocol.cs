@@ -4,8 +4,8 @@ using KvStore.Core.Identity;
 namespace KvStore.Wire;
 
 /// <summary>
-/// The messages that detect slow nodes, from cluster version 4. They are one-way messages, so that a link whose request limit is
-/// reached still carries them.
+/// The messages that detect slow nodes. They are one-way messages, so that a link whose request limit is reached still carries
+/// them.
 /// </summary>
 internal static class HealthProtocol
 {
@@ -15,6 +15,6 @@ internal static class HealthProtocol
     /// <summary>Echoes the probe's time, and reports the state of the replying node's storage.</summary>
     public sealed record ProbeReply(NodeId From, TimeSpan SentAt, StorageHealth Storage) : IWireMessage;
 
-    /// <summary>Asks a node to admit less, because a replica of the sender lags. Sent from cluster version 5.</summary>
+    /// <summary>Asks a node to admit less, because a replica of the sender lags.</summary>
     public sealed record LagReport(NodeId From) : IWireMessage;
 }

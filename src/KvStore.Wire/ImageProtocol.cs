@@ -2,7 +2,7 @@ using KvStore.Core.Images;
 
 namespace KvStore.Wire;
 
-/// <summary>The transfer of images between nodes, from cluster version 6.</summary>
+/// <summary>The transfer of images between nodes.</summary>
 internal static class ImageProtocol
 {
     /// <summary>A one-way message. It names no sender, because only the link that has carried it can vouch for one.</summary>

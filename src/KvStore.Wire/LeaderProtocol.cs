@@ -6,7 +6,7 @@ using KvStore.Core.Routing;
 
 namespace KvStore.Wire;
 
-/// <summary>The messages that elect a partition's leader and carry requests to it, from cluster version 4.</summary>
+/// <summary>The messages that elect a partition's leader and carry requests to it.</summary>
 internal static class LeaderProtocol
 {
     /// <summary>
@@ -58,7 +58,7 @@ internal static class LeaderProtocol
     /// </summary>
     public sealed record TermPromised(NodeId Node, PartitionId Partition, Term Term) : IWireMessage
     {
-        /// <summary>The replica's time, or a later timestamp that it has seen. None below cluster version 5.</summary>
+        /// <summary>The replica's time, or a later timestamp that it has seen.</summary>
         public HybridTimestamp Latest { get; init; }
     }
 }

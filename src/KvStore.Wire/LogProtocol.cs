@@ -1,12 +1,11 @@
 using System.Collections.Immutable;
 using KvStore.Core.Identity;
 using KvStore.Core.PartitionLogs;
-using KvStore.Core.Registers;
 using KvStore.Core.Strong;
 
 namespace KvStore.Wire;
 
-/// <summary>The messages of the partition logs, from cluster version 4.</summary>
+/// <summary>The messages of the partition logs.</summary>
 internal static class LogProtocol
 {
     /// <summary>A message for a node's log of a partition.</summary>
@@ -43,20 +42,10 @@ internal static class LogProtocol
     /// <param name="Copy">Null if the member has no record of the key.</param>
     public sealed record KeyInspected(ulong Slot, bool IsComplete, StrongCopy? Copy) : IWireMessage;
 
-    /// <summary>
-    /// Reads frozen registers of a bucket: the named keys, which are sorted, or if there are none, a page of the keys after
-    /// <paramref name="After"/>. The reply is <see cref="RegistersExported"/> or a refusal.
-    /// </summary>
-    public sealed record ExportRegisters(
-        RingEpoch Epoch, PartitionId Partition, BucketName Bucket, Key After, IReadOnlyList<Key> Keys)
-        : ReplicaProtocol.IReplicaRequest;
-
-    public sealed record RegistersExported(NodeId Node, RegisterPage Page) : IWireMessage;
-
-    /// <summary>From cluster version 5: asks a member of a settled ring for its <see cref="OldestReservation"/>.</summary>
+    /// <summary>Asks a member of a settled ring for its <see cref="OldestReservation"/>.</summary>
     public sealed record FindOldestReservation(RingEpoch Epoch) : IWireMessage
     {
-        /// <summary>The members that the sender cannot reach. From cluster version 6.</summary>
+        /// <summary>The members that the sender cannot reach.</summary>
         public ImmutableArray<NodeId> Absent { get; init; } = [];
     }
 

@@ -13,10 +13,7 @@ namespace KvStore.Wire;
 /// </summary>
 internal static class NodeProtocol
 {
-    /// <summary>
-    /// The runtime name in the handshake. Release 0.1.0 could run on something other than Akka.NET, and rejects a peer that does
-    /// not name its runtime.
-    /// </summary>
+    /// <summary>The value of a field in the handshake that no node reads.</summary>
     public const string Runtime = "Akka";
 
     /// <summary>The first message on a connection. The reply is <see cref="Welcome"/> or <see cref="HelloRejected"/>.</summary>
@@ -35,7 +32,7 @@ internal static class NodeProtocol
         string Runtime)
         : IWireMessage
     {
-        /// <summary>What the sender knows of the receiver's data, from cluster version 6.</summary>
+        /// <summary>What the sender knows of the receiver's data.</summary>
         public LastSeen? LastSeen { get; init; }
 
         /// <inheritdoc cref="PeerIdentity.SecretTag"/>
@@ -63,21 +60,21 @@ internal static class NodeProtocol
         /// <inheritdoc cref="Hello.LastSeen"/>
         public LastSeen? LastSeen { get; init; }
 
-        /// <summary>The data set of the replying node; 0 from an earlier release.</summary>
+        /// <summary>The data set of the replying node.</summary>
         public ulong DataSet { get; init; }
     }
 
     /// <summary>The receiver does not know the sending process, which must send <see cref="Hello"/> first.</summary>
     public sealed record IdentityRequest(ClusterId Cluster, NodeId Node) : IWireMessage;
 
-    /// <summary>The sender sends no further batch on this direct connection. Cluster version 4.</summary>
+    /// <summary>The sender sends no further batch on this direct connection.</summary>
     /// <param name="IsReply">False: the receiver must stop too, and reply. True: it may close the connection.</param>
     public sealed record Drain(bool IsReply) : IWireMessage;
 
     /// <summary>Messages that accumulated while the connection was busy.</summary>
     public sealed record Batch(LinkBatch Content) : IWireMessage
     {
-        /// <summary>The sender's stamp, which orders writes for backups. 0 below cluster version 5.</summary>
+        /// <summary>The sender's stamp, which orders writes for backups.</summary>
         public long Stamp { get; init; }
     }
 
@@ -150,8 +147,7 @@ internal static class NodeProtocol
     public sealed record RangeMarked(NodeId From) : IWireMessage;
 
     /// <summary>
-    /// Asks in which of these buckets the receiver holds live keys as a fallback. The reply is <see cref="HintsFound"/>. From
-    /// cluster version 6.
+    /// Asks in which of these buckets the receiver holds live keys as a fallback. The reply is <see cref="HintsFound"/>.
     /// </summary>
     public sealed record FindHints(ImmutableArray<BucketName> Buckets) : IWireMessage;
 

@@ -3,7 +3,7 @@ using KvStore.Core.PubSub;
 
 namespace KvStore.Wire;
 
-/// <summary>The one-way messages of publish/subscribe, from cluster version 4.</summary>
+/// <summary>The one-way messages of publish/subscribe.</summary>
 internal static class PubSubProtocol
 {
     public sealed record PubSubEnvelope(NodeId From, PubSubBatch Batch) : IWireMessage;

@@ -8,10 +8,7 @@ using KvStore.Core.Counting;
 using KvStore.Core.Identity;
 using KvStore.Core.Leaders;
 using KvStore.Core.Objects;
-using KvStore.Core.Paxos;
 using KvStore.Core.Placement;
-using KvStore.Core.Registers;
-using KvStore.Core.StrongCalls;
 
 namespace KvStore.Wire;
 
@@ -37,7 +34,7 @@ internal static class ReplicaProtocol
         /// <summary>The type filter, as in <see cref="ClientProtocol.ListKeys"/>.</summary>
         public ObjectType? Only { get; init; }
 
-        /// <summary>A glob pattern that the keys must match; from cluster version 5.</summary>
+        /// <summary>A glob pattern that the keys must match.</summary>
         public Key? Pattern { get; init; }
 
         /// <summary>Asks for states instead of names.</summary>
@@ -47,10 +44,7 @@ internal static class ReplicaProtocol
     /// <summary>One page of a replica's keys.</summary>
     public sealed record ReplicaListed(NodeId Node, KeyPage Page) : IWireMessage;
 
-    /// <summary>
-    /// Counts the keys of a bucket. The reply is <see cref="ReplicaCounted"/> or <see cref="ReplicaRefused"/>. Sent only from
-    /// cluster version <see cref="ClusterVersion.Commands"/>.
-    /// </summary>
+    /// <summary>Counts the keys of a bucket. The reply is <see cref="ReplicaCounted"/> or <see cref="ReplicaRefused"/>.</summary>
     /// <param name="IsEstimate">Whether the count may include recently expired keys.</param>
     public sealed record CountReplica(RingEpoch Epoch, PartitionId Partition, BucketName Bucket, bool IsEstimate)
         : IReplicaRequest;
@@ -94,7 +88,7 @@ internal static class ReplicaProtocol
 
         /// <summary>
         /// The clocks that the leader read, for the key and each of <see cref="Others"/>; empty if the store has no condition.
-        /// The replica accepts it only if they cover its own. Sent from <see cref="ClusterVersion.V5"/>.
+        /// The replica accepts it only if they cover its own.
         /// </summary>
         public ImmutableArray<VersionVector> ReadClocks { get; init; } = [];
     }
@@ -107,10 +101,10 @@ internal static class ReplicaProtocol
         /// <summary>The ids of commands that may already have run, whose remembered replies are requested.</summary>
         public ImmutableArray<RequestId> Repeats { get; init; } = [];
 
-        /// <summary>The id of a plain write that may already have run. Sent from <see cref="ClusterVersion.V5"/>.</summary>
+        /// <summary>The id of a plain write that may already have run.</summary>
         public RequestId RepeatedWrite { get; init; }
 
-        /// <summary>The largest state to return; 0 for no limit. Sent from <see cref="ClusterVersion.V5"/>.</summary>
+        /// <summary>The largest state to return; 0 for no limit.</summary>
         public int MaxBytes { get; init; }
 
         /// <summary>The leader's term, which the replica promises before it replies; none for a client's read.</summary>
@@ -127,8 +121,7 @@ internal static class ReplicaProtocol
     }
 
     /// <summary>
-    /// Fetches ranges of a large object. The reply is <see cref="CellsReply"/> or <see cref="ReplicaRefused"/>. Sent only from
-    /// cluster version <see cref="ClusterVersion.Objects"/>.
+    /// Fetches ranges of a large object. The reply is <see cref="CellsReply"/> or <see cref="ReplicaRefused"/>.
     /// </summary>
     /// <param name="Hash">The hash of the state that earlier replies described; 0 in the first request.</param>
     public sealed record AskCells(PartitionId Partition, BucketKey Key, ulong Hash, ImmutableArray<CellRangeQuery> Queries)
@@ -155,8 +148,7 @@ internal static class ReplicaProtocol
         public TimeSpan IntactFor { get; init; }
 
         /// <summary>
-        /// The time since the key last had concurrent versions; null if not recently, or without <see cref="Answers"/>. Sent from
-        /// <see cref="ClusterVersion.V5"/>.
+        /// The time since the key last had concurrent versions; null if not recently, or without <see cref="Answers"/>.
         /// </summary>
         public TimeSpan? ConflictAge { get; init; }
     }
@@ -199,7 +191,7 @@ internal static class ReplicaProtocol
 
     /// <summary>
     /// Makes a future primary take an image from one of the given nodes, in the partition's epoch. The reply is
-    /// <see cref="ImagePrepared"/>. Sent from <see cref="ClusterVersion.V6"/>.
+    /// <see cref="ImagePrepared"/>.
     /// </summary>
     public sealed record PrepareImage(RingEpoch Epoch, PartitionId Partition, ImmutableArray<NodeId> Sources) : IReplicaRequest;
 
@@ -215,9 +207,7 @@ internal static class ReplicaProtocol
     /// <summary>Everything that the sources held at their fences is on this node's disk.</summary>
     public sealed record ReplicaFilled(NodeId Node, PartitionId Partition, RingEpoch Epoch) : IWireMessage;
 
-    /// <summary>
-    /// Rewrites every strong key of the partition, unchanged, under this epoch. The reply is <see cref="StrongDataMoved"/>.
-    /// </summary>
+    /// <summary>Moves the partition's log to its new primaries. The reply is <see cref="StrongDataMoved"/>.</summary>
     public sealed record MoveStrongData(RingEpoch Epoch, PartitionId Partition) : IReplicaRequest;
 
     /// <summary>
@@ -251,56 +241,13 @@ internal static class ReplicaProtocol
 
     /// <summary>
     /// Asks a member to confirm that it holds no write of these incarnations that an exchange would miss. The reply is
-    /// <see cref="CloseConfirmed"/> or <see cref="ReplicaRefused"/>. Sent from <see cref="ClusterVersion.V6"/>.
+    /// <see cref="CloseConfirmed"/> or <see cref="ReplicaRefused"/>.
     /// </summary>
     public sealed record AskClose(RingEpoch Epoch, PartitionId Partition, ImmutableArray<Incarnation> Incarnations)
         : IReplicaRequest;
 
     /// <summary>The confirmation. <paramref name="Current"/> is the replica's incarnation; null if it has none.</summary>
     public sealed record CloseConfirmed(NodeId Node, Incarnation? Current) : IWireMessage;
-
-    /// <summary>
-    /// Paxos phase 1 on a strong key. The reply is <see cref="RegisterAnswered"/> or <see cref="ReplicaRefused"/>.
-    /// </summary>
-    public sealed record PrepareRegister(RingEpoch Epoch, PartitionId Partition, BucketKey Key, Ballot Ballot) : IReplicaRequest;
-
-    /// <summary>
-    /// Paxos phase 2 on a strong key. The reply is <see cref="RegisterAnswered"/> or <see cref="ReplicaRefused"/>.
-    /// </summary>
-    public sealed record AcceptRegister(
-        RingEpoch Epoch, PartitionId Partition, BucketKey Key, Ballot Ballot, RegisterValue Value) : IReplicaRequest
-    {
-        /// <summary>
-        /// The next ballot, which the acceptor promises as it accepts the value; <c>Ballot.None</c> for no promise.
-        /// </summary>
-        public Ballot Next { get; init; }
-    }
-
-    /// <summary>
-    /// Reads the accepted value of a strong key, without a promise. The acceptor may omit the value if the sender already knows
-    /// its ballot. The reply is <see cref="RegisterAnswered"/> or <see cref="ReplicaRefused"/>. Sent only from cluster version
-    /// <see cref="ClusterVersion.Commands"/>.
-    /// </summary>
-    public sealed record ReadRegister(RingEpoch Epoch, PartitionId Partition, BucketKey Key, Ballot Known) : IReplicaRequest;
-
-    /// <summary>An earlier release asks to delete a blank register. The reply is <see cref="ReplicaRefused"/>.</summary>
-    public sealed record ForgetRegister(RingEpoch Epoch, PartitionId Partition, BucketKey Key, Ballot Ballot) : IReplicaRequest;
-
-    /// <summary>
-    /// Passes an old primary's floor to a new primary. The reply is <see cref="AcceptorsDone"/> or <see cref="ReplicaRefused"/>.
-    /// </summary>
-    public sealed record RaiseFloor(RingEpoch Epoch, PartitionId Partition, RegisterFloor Floor) : IReplicaRequest;
-
-    /// <summary>
-    /// An earlier release asks a former primary to delete its registers. The reply is <see cref="ReplicaRefused"/>.
-    /// </summary>
-    public sealed record DropRegisters(RingEpoch Epoch, PartitionId Partition) : IReplicaRequest;
-
-    /// <summary>A request to all of a partition's acceptors on the sending node has been applied durably.</summary>
-    public sealed record AcceptorsDone(NodeId Node, PartitionId Partition) : IWireMessage;
-
-    /// <summary>An acceptor's reply. The state that it reports is durable.</summary>
-    public sealed record RegisterAnswered(NodeId Node, BucketKey Key, AcceptorReply<RegisterValue> Reply) : IWireMessage;
 
     /// <summary>
     /// Proposes deleted keys for removal. The receiver agrees to those that it holds in the same state and below its watermarks.

@@ -14,10 +14,7 @@ internal static class ReportProtocol
     /// <summary>The limits of a slow log in a reply. They keep it below <see cref="WireLimits.MaxLaterFields"/>.</summary>
     public const int MaxSlowCommands = 128, MaxWords = 33, MaxWordBytes = 192;
 
-    /// <summary>
-    /// Requests a node's report. The reply is <see cref="Reported"/>. Release 0.4.0 ignores the properties, and sends only the
-    /// report.
-    /// </summary>
+    /// <summary>Requests a node's report. The reply is <see cref="Reported"/>.</summary>
     public sealed record AskReport(NodeId From) : IWireMessage
     {
         /// <summary>Also requests the samples whose <see cref="HistorySample.At"/> is later; null for no samples.</summary>
@@ -27,7 +24,7 @@ internal static class ReportProtocol
         public int SlowCommands { get; init; }
     }
 
-    /// <summary>A node's report; null if the node is starting, is unreachable, or runs an earlier release.</summary>
+    /// <summary>A node's report; null if the node is starting or unreachable.</summary>
     public sealed record Reported(Report? Report) : IWireMessage
     {
         /// <summary>The requested samples, oldest first.</summary>
@@ -54,7 +51,7 @@ internal static class ReportProtocol
     {
         public ReceivedImages Received { get; init; }
 
-        /// <summary>Null if the node runs release 0.4.0, which also sends no history and no slow log.</summary>
+        /// <summary>Null if the report has none.</summary>
         public ProcessFigures? Process { get; init; }
     }
 

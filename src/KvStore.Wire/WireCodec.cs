@@ -5,8 +5,6 @@ using KvStore.Core.Accounts;
 using KvStore.Core.Identity;
 using KvStore.Core.Paxos;
 using KvStore.Core.Placement;
-using KvStore.Core.Registers;
-using KvStore.Core.StrongCalls;
 using KvStore.Wire.Formats;
 
 namespace KvStore.Wire;
@@ -182,40 +180,6 @@ internal static class WireCodec
         var ring = reader.Ring();
         reader.PassOverLaterFields();
         return ring;
-    }
-
-    /// <summary>Encodes an acceptor's state of a strong key, in its on-disk form.</summary>
-    public static byte[] EncodeRegister(AcceptorState<RegisterValue> state)
-    {
-        var writer = Rent();
-        writer.State(state);
-        return Return(writer).ToArray();
-    }
-
-    /// <exception cref="WireFormatException">The bytes are not an acceptor's state.</exception>
-    public static AcceptorState<RegisterValue> DecodeRegister(ReadOnlyMemory<byte> bytes)
-    {
-        var reader = new WireReader(bytes);
-        var state = reader.RegisterState();
-        reader.End();
-        return state;
-    }
-
-    /// <summary>Encodes an acceptor's floor, which summarizes the strong keys that it has removed, in its on-disk form.</summary>
-    public static byte[] EncodeFloor(RegisterFloor floor)
-    {
-        var writer = Rent();
-        writer.Floor(floor);
-        return Return(writer).ToArray();
-    }
-
-    /// <exception cref="WireFormatException">The bytes are not a floor.</exception>
-    public static RegisterFloor DecodeFloor(ReadOnlyMemory<byte> bytes)
-    {
-        var reader = new WireReader(bytes);
-        var floor = reader.Floor();
-        reader.End();
-        return floor;
     }
 
     /// <summary>Encodes a vote on the ring of an epoch, in the form used in the ring's journal.</summary>

@@ -48,7 +48,7 @@ public sealed partial class CommandDocumentSpec
     /// <summary>
     /// Three columns: a command's words and then its arguments in capital letters, its options, and what it does.
     /// </summary>
-    [GeneratedRegex(@"^\| `(?<name>[a-z][a-z -]*[a-z])(?: [A-Z]+)*` \|(?<options>[^|]*)\|[^|]+\|$")]
+    [GeneratedRegex(@"^\| `(?<name>[a-z][a-z -]*[a-z])(?: [A-Z]+| \[[A-Z]+\.\.\.\])*` \|(?<options>[^|]*)\|[^|]+\|$")]
     private static partial Regex Row();
 
     [GeneratedRegex("--[a-z0-9-]+")]

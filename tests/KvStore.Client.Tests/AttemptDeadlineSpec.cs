@@ -227,7 +227,7 @@ public sealed class AttemptDeadlineSpec
     {
         var limits = new RunLimits(At(1000), At(100), MaxAttempts: 4, HedgeAfter: null)
         {
-            IsRead = isRead, HasDeadlines = true, RepeatsAreLookups = repeatsAreLookups,
+            IsRead = isRead, RepeatsAreLookups = repeatsAreLookups,
         };
         var run = new RequestRun([One, Two, Three], limits, new RetryBudget(0.2), _slow.Contains, jitter: 0.5);
         run.Start(TimeSpan.Zero, _effects);

@@ -398,7 +398,7 @@ public sealed class ClientActorSpec : TestKit, IAsyncLifetime
     public async Task A_command_that_may_have_run_is_resent_as_a_repeat_and_never_reported_as_not_done()
     {
         var (client, asked) =
-            (AtVersionOfCommands([.. _nodes.Select(node => node.HostAndPort)]), new ConcurrentQueue<ClientProtocol.RunCommand>());
+            (ClientOf([.. _nodes.Select(node => node.HostAndPort)]), new ConcurrentQueue<ClientProtocol.RunCommand>());
         AllAnswer(message =>
         {
             if (message is not ClientProtocol.RunCommand run) return null;
@@ -420,30 +420,29 @@ public sealed class ClientActorSpec : TestKit, IAsyncLifetime
     {
         var addresses = _nodes.Select(node => node.HostAndPort).ToArray();
         foreach (var node in _nodes) await node.DisposeAsync();
-        var client = AtVersionOfCommands(addresses);
+        var client = ClientOf(addresses);
 
         Assert.Equal(WriteStatus.NotDone, (await Run(client, seconds: 0.3)).Status);
     }
 
     [Fact]
-    public async Task No_command_and_no_expiry_is_sent_before_the_cluster_version_has_risen()
+    public async Task Nothing_is_sent_to_a_cluster_of_an_earlier_release()
     {
-        var client = Connected().Client;
-        Assert.Same(CommandOutcome.NotYet, await Run(client));
-        var expiring = new Core.StrongCalls.RegisterCommand.Put(new byte[1]) { ExpiresAt = 1 };
-        var refused = await client.Call<StrongResult>(new StrongCall(Rings.SomeKey, expiring, TimeSpan.FromSeconds(60)));
-        Assert.Equal((StrongStatus.NotDone, CommandOutcome.NotYet.Problem), (refused.Status, refused.Problem));
+        var (ring, client) = Connected();
+        client.Tell(new ClientProtocol.RingReply(ring.Next(level: ClusterVersion.Lowest - 1)));
+
+        var refused = await Run(client);
+
+        Assert.Equal(WriteStatus.NotDone, refused.Status);
+        Assert.Contains("Upgrade all nodes", refused.Problem, StringComparison.Ordinal);
         Assert.All(_nodes, node => Assert.Empty(node.Asked));
     }
 
-    private IActorRef AtVersionOfCommands(string[] addresses)
+    private IActorRef ClientOf(string[] addresses)
     {
         var client = Sys.ActorOf(ClientActor.Props(
             Options with { MaxAttempts = 3 }, [Address.Parse($"akka.tcp://kv@{addresses[0]}")]));
-        var ring = Rings.Of(3, addresses);
-        client.Tell(new ClientProtocol.RingReply(
-            new Ring(
-                ring.Cluster, ring.Epoch.Next(), ring.Replicas, ring.Members, ring.Owners) { Level = ClusterVersion.Objects }));
+        client.Tell(new ClientProtocol.RingReply(Rings.Of(3, addresses)));
         return client;
     }
 

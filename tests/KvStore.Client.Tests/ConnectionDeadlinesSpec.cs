@@ -58,14 +58,12 @@ public sealed class ConnectionDeadlinesSpec : TestKit, IAsyncLifetime
         await _nodes.Terminate();
     }
 
-    [Theory]
-    [InlineData(ClusterVersion.Objects, false)]
-    [InlineData(ClusterVersion.V4, true)]
-    public async Task Requests_have_deadlines_only_from_cluster_version_4(int version, bool hasDeadline)
+    [Fact]
+    public async Task A_request_has_a_deadline()
     {
-        Assert.Equal(WriteStatus.Done, (await Write(Client(version), "v")).Status);
+        Assert.Equal(WriteStatus.Done, (await Write(Client(), "v")).Status);
 
-        Assert.Equal(hasDeadline, Assert.Single(_started).StartBy is not null);
+        Assert.NotNull(Assert.Single(_started).StartBy);
     }
 
     private static Task<WriteResult> Write(IActorRef client, string value) => client.Call<WriteResult>(
@@ -74,12 +72,11 @@ public sealed class ConnectionDeadlinesSpec : TestKit, IAsyncLifetime
             Mode = WriteMode.Overwrite,
         });
 
-    private IActorRef Client(int version)
+    private IActorRef Client()
     {
         var options = SmallCluster.WithLongTimeouts with { AttemptTimeout = Patience };
         var client = Sys.ActorOf(ClientActor.Props(options, [Address.Parse($"akka.tcp://kv@{_ring.Members[0].Address}")]));
-        client.Tell(new ClientProtocol.RingReply(
-            new Ring(_ring.Cluster, _ring.Epoch.Next(), _ring.Replicas, _ring.Members, _ring.Owners) { Level = version }));
+        client.Tell(new ClientProtocol.RingReply(_ring));
         return client;
     }
 

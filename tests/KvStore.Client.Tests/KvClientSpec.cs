@@ -202,7 +202,9 @@ public sealed class KvClientSpec(SmallCluster cluster) : IClassFixture<SmallClus
         var result = await _client.Strong(BucketName.Default).PutAsync("k", "v");
         Assert.Equal(StrongStatus.NotDone, result.Status);
         Assert.Equal(
-            "Bucket 'default' is not strong: its keys are not registers. Nothing was done. Nothing was changed.", result.Problem);
+            "Bucket 'default' is not strong: its keys have siblings and contexts, not versions. "
+            + "Nothing was done. Nothing was changed.",
+            result.Problem);
     }
 
     private static (StrongStatus, string?, ulong) Shown(StrongResult result) => (result.Status, result.Text, result.Version);

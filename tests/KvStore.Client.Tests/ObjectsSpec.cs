@@ -1,7 +1,5 @@
 using Akka.Actor;
-using KvStore.Commands.Strings;
 using KvStore.Core.Buckets;
-using KvStore.Core.Causality;
 using KvStore.Core.Identity;
 using KvStore.Core.Objects;
 using KvStore.Wire;
@@ -180,39 +178,16 @@ public sealed class ObjectsSpec(SmallCluster cluster) : IClassFixture<SmallClust
     }
 
     [Fact]
-    public async Task A_client_without_object_support_is_refused_at_every_node()
+    public async Task A_write_that_may_not_replace_an_object_is_refused_at_every_node()
     {
         await Done(_client.Set("spared").AddAsync("a"));
         for (var node = 0; node < 3; node++)
         {
             var put = new ClientProtocol.Put(new RequestId(7, (ulong)node + 1), NameOf("spared"), "x"u8.ToArray(), Timeout);
-            foreach (var request in
-                (IWireMessage[])[new ClientProtocol.Get(put.Request, put.Key, Timeout), put, put with { Value = null }])
+            foreach (var request in (IWireMessage[])[put, put with { Value = null }])
                 Assert.True((await cluster.Coordinator(node).Ask<ClientProtocol.BadRequest>(request, Timeout)).IsWrongType);
         }
         Assert.Equal(["a"], await _client.Set("spared").ReadAllAsync().ToListAsync());
-    }
-
-    [Fact]
-    public async Task A_client_without_object_support_reads_a_counter_as_a_string_and_an_emptied_or_expired_object_as_absent()
-    {
-        await Task.WhenAll(_client.IncrementAsync("counted", 5), _client.IncrementAsync("counted"));
-        foreach (var key in (string[])["emptied", "expired"]) await Done(_client.Set(key).AddAsync("a"));
-        await Done(_client.Set("emptied").PopAsync());
-        await Done(_client.Set("expired").ExpireAsync(TimeSpan.FromMilliseconds(1)));
-        while (await Done(_client.Set("expired").CountAsync()) > 0) continue;
-        foreach (var (key, values) in new (string, KvValue[])[] { ("counted", ["6"]), ("emptied", []), ("expired", []) })
-        {
-            var get = new ClientProtocol.Get(new RequestId(8, 1), NameOf(key), Timeout);
-            var state = (await cluster.Coordinator(0).Ask<ClientProtocol.GetDone>(get, Timeout)).State;
-            Assert.True(state.IsPlain);
-            Assert.Equal(
-                values,
-                SiblingView.Shown(state, ConflictPolicy.Siblings, wallMilliseconds: 0).Select(shown => new KvValue(shown.Value)));
-            await Done(_client.Invoke(
-                get.Key, new WriteIf("next"u8.ToArray(), ExpiresAt: 0, state.Hash).On(get.Key.Key), CancellationToken.None));
-            Assert.Equal("next", (await _client.GetAsync(key)).Text);
-        }
     }
 
     private static BucketKey NameOf(string key) => new(BucketName.Default, Key.Of(key));

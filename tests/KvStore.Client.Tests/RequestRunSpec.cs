@@ -82,7 +82,7 @@ public sealed class RequestRunSpec
     [Fact]
     public void An_unrepeatable_request_is_sent_again_only_after_a_refusal()
     {
-        var limits = new RunLimits(At(1000), At(100), MaxAttempts: 4, null) { HasDeadlines = true, IsUnrepeatable = true };
+        var limits = new RunLimits(At(1000), At(100), MaxAttempts: 4, null) { IsUnrepeatable = true };
         var run = new RequestRun([One, Two, Three], limits, new RetryBudget(0.2), static _ => false, jitter: 0.5);
         run.Start(TimeSpan.Zero, _effects);
         run.OnDue(At(100), _effects);
@@ -106,15 +106,15 @@ public sealed class RequestRunSpec
     }
 
     [Fact]
-    public void When_no_attempt_is_left_a_late_reply_still_ends_the_request()
+    public void When_no_attempt_is_left_a_late_reply_still_ends_a_read()
     {
-        var run = Started();
+        var run = Started(isRead: true);
         for (var now = 100; now <= 400; now += 100) run.OnDue(At(now), _effects);
         Assert.Equal((false, At(1000)), (run.IsFinished, run.DueAt));
 
-        run.OnReply(Done, One, At(800), _effects);
+        run.OnReply(GotNothing, One, At(800), _effects);
 
-        Assert.Equal(Done, Finished());
+        Assert.Equal(GotNothing, Finished());
     }
 
     [Fact]
@@ -335,7 +335,7 @@ public sealed class RequestRunSpec
     private static ReplyVerdict BusyAnswer { get; } = Of(new ClientProtocol.Busy(Id));
 
     private static ReplyVerdict OtherVersion { get; } =
-        Of(new ClientProtocol.StrongKeyDone(Id, new RegisterOutcome.Mismatch(new RegisterValue(null, 9, []))));
+        Of(new ClientProtocol.StrongKeyDone(Id, new RegisterOutcome.Mismatch(new VersionedData(null, 9))));
 
     private static ReplyVerdict GotNothing { get; } = Of(
         new ClientProtocol.GetDone(Id, GetResult.Done, SiblingSet.Empty, default));
@@ -344,9 +344,12 @@ public sealed class RequestRunSpec
 
     private static TimeSpan At(int milliseconds) => TimeSpan.FromMilliseconds(milliseconds);
 
-    private RequestRun Started(int deadline = 1000, int? hedgeAfter = null, RetryBudget? budget = null)
+    private RequestRun Started(int deadline = 1000, int? hedgeAfter = null, RetryBudget? budget = null, bool isRead = false)
     {
-        var limits = new RunLimits(At(deadline), At(100), MaxAttempts: 4, hedgeAfter is { } after ? At(after) : null);
+        var limits = new RunLimits(At(deadline), At(100), MaxAttempts: 4, hedgeAfter is { } after ? At(after) : null)
+        {
+            IsRead = isRead || hedgeAfter is not null,
+        };
         var run = new RequestRun([One, Two, Three], limits, budget ?? new RetryBudget(0.2), static _ => false, jitter: 0.5);
         run.Start(TimeSpan.Zero, _effects);
         Assert.Equal([One], Asked());

@@ -44,9 +44,9 @@ public sealed class KeyValueSpec
     [Fact]
     public void A_strong_key_has_its_version_whether_there_is_a_value_or_not()
     {
-        var written = new RegisterValue(new byte[3], 1, []);
+        var written = new VersionedData(new byte[3], 1);
         Assert.Equal((true, 1UL), (KeyValue.Of(written).Exists, KeyValue.Of(written).Version));
-        var deleted = new RegisterValue(null, 2, []);
+        var deleted = new VersionedData(null, 2);
         Assert.Equal((false, 2UL), (KeyValue.Of(deleted).Exists, KeyValue.Of(deleted).Version));
     }
 

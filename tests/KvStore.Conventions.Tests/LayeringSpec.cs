@@ -41,7 +41,7 @@ public sealed partial class LayeringSpec
     /// <summary>The groups of Core and Node, lowest first. Those in one layer are independent; "" is the root.</summary>
     private static readonly string[][] Layers =
     [
-        ["Model", "Runtime"], ["Storage"], ["Cluster"], ["Requests"], ["Quorum", "Log"], ["Legacy"], ["Services"], [""],
+        ["Model", "Runtime"], ["Storage"], ["Cluster"], ["Requests"], ["Quorum", "Log"], ["Services"], [""],
     ];
 
     [Theory]

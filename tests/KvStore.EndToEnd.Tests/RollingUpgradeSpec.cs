@@ -64,6 +64,27 @@ public sealed class RollingUpgradeSpec(ITestOutputHelper output) : IAsyncLifetim
         string SiteOf(int node) => $"http://127.0.0.1:{_group[node].Ports.Http}";
     }
 
+    /// <summary>Node 2 announces version 6, so only its ring shows that it is too old.</summary>
+    [Fact]
+    public async Task The_nodes_of_a_cluster_at_version_5_are_refused_and_told_what_to_do()
+    {
+        var earlier = await NodeBuild.LastRelease();
+        await Up(earlier.HeldAt(Released - 1));
+        await Install(2, earlier);
+        await _group.UntilConnected();
+
+        await Install(1, NodeBuild.Today);
+
+        await UntilLogged(2, "Stop that node, and start it with the release of the upgraded nodes");
+        await UntilLogged(3, "Stop the first, and start it with the release of the second");
+        await Install(2, NodeBuild.Today);
+        await Install(3, NodeBuild.Today);
+        await UntilReady(through: 1, ClusterVersion.Highest);
+
+        Task UntilLogged(int node, string text) => Waiting.Until(
+            () => Task.FromResult(_group[node].Log.Contains(text, StringComparison.Ordinal)), $"node {node} logs: {text}");
+    }
+
     private async Task Up(NodeBuild build) => _group = await NodeGroup.Up(
         nodes: 3, TestPorts.OffsetOf(nameof(RollingUpgradeSpec)), "kv-store.cluster.partitions = 64", build: build);
 

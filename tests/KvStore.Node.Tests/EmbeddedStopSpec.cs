@@ -76,7 +76,7 @@ public sealed class EmbeddedStopSpec() : ActorSpec(ConfigurationFactory.ParseStr
         using (var before = ActorSystem.Create("shop", Sys.Settings.Config))
             await TestNodes.Start(before, files: files);
 
-        var earlier = new NodeStartup(NodeId.None) { FileSystem = files.Clone(), Highest = ClusterVersion.First };
+        var earlier = new NodeStartup(NodeId.None) { FileSystem = files.Clone(), Highest = ClusterVersion.Lowest };
         await Assert.ThrowsAsync<NodeStoppedException>(() => KvNode.Start(Sys, settings, earlier).WaitAsync(Soon));
         Assert.Null(CoordinatedShutdown.Get(Sys).ShutdownReason);
     }

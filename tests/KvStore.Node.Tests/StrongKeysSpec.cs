@@ -1,10 +1,8 @@
 using System.Text;
 using Akka.Actor;
 using KvStore.Core.Buckets;
-using KvStore.Core.Calls;
 using KvStore.Core.Coordination;
 using KvStore.Core.Identity;
-using KvStore.Core.Paxos;
 using KvStore.Core.StrongCalls;
 using KvStore.Node.Settings;
 using KvStore.Storage.Vfs;
@@ -65,12 +63,12 @@ public sealed class StrongKeysSpec() : ActorSpec(TestNodes.ConfigOf(TestNodes.Al
     {
         await Start();
         _node.Coordinator.Tell(new ClientProtocol.Get(Next(), Lock, Budget), TestActor);
-        Assert.Equal("Bucket 'locks' is strong: its keys are registers, without siblings and contexts. Nothing was done.",
+        Assert.Equal("Bucket 'locks' is strong: its keys have versions, not siblings and contexts. Nothing was done.",
             ExpectMsg<ClientProtocol.BadRequest>().Text);
         var plain = new BucketKey(BucketName.Default, Key.Of("door"));
         _node.Coordinator.Tell(new ClientProtocol.StrongKeyRequest(Next(), plain, new RegisterCommand.Get(), Budget), TestActor);
         Assert.Equal(
-            "Bucket 'default' is not strong: its keys are not registers. Nothing was done.",
+            "Bucket 'default' is not strong: its keys have siblings and contexts, not versions. Nothing was done.",
             ExpectMsg<ClientProtocol.BadRequest>().Text);
         var nowhere = new BucketKey(BucketName.Create("nowhere"), Key.Of("door"));
         _node.Coordinator.Tell(new ClientProtocol.Get(Next(), nowhere, Budget), TestActor);
@@ -113,23 +111,6 @@ public sealed class StrongKeysSpec() : ActorSpec(TestNodes.ConfigOf(TestNodes.Al
         {
             await again.Terminate();
         }
-    }
-
-    [Fact]
-    public async Task A_register_does_not_vote_at_cluster_version_4()
-    {
-        await Start();
-        var (replicas, partition) = (Sys.ActorSelection("/user/kv/replicas"), _node.Ring.PartitionOf(Lock));
-        var prepare = new ReplicaProtocol.PrepareRegister(
-            _node.Ring.Epoch, partition, Lock, new Ballot(_node.Ring.Epoch, 1_000_000, _node.Settings.Id, 9));
-        ReplicaProtocol.ReplicaRefused refused;
-        do
-        {
-            replicas.Tell(prepare, TestActor);
-            refused = ExpectMsg<ReplicaProtocol.ReplicaRefused>();
-        }
-        while (refused.Refusal == Refusal.NotReady);
-        Assert.Equal((Refusal.StaleEpoch, _node.Ring.Epoch), (refused.Refusal, refused.Epoch));
     }
 
     [Fact]

@@ -2,7 +2,6 @@ using Akka.Actor;
 using KvStore.Core.Buckets;
 using KvStore.Core.Calls;
 using KvStore.Core.Identity;
-using KvStore.Core.Placement;
 using KvStore.Core.StrongCalls;
 using KvStore.Data;
 using KvStore.Node.Counting;
@@ -46,20 +45,6 @@ public sealed class CountsSpec : IDisposable
     });
 
     [Fact]
-    public void Registers_are_not_counted_and_a_vote_discards_the_counts_that_a_rollback_would_trust() => Run(async () =>
-    {
-        var (bucket, store) = (RegisterClients.Bucket, _cluster.Node(0)!.Disk.Store);
-        var saved = DataKeys.RegisterCounts(PartitionOf(bucket));
-        store.Put(saved, [1]).ThrowIfRefused();
-        await new RegisterWriter(_world, _cluster).Write(KeyOf(bucket, 0), "v");
-        Assert.Null(store.Get(saved));
-
-        var count = new ReplicaProtocol.CountReplica(_cluster.Ring(0)!.Epoch, PartitionOf(bucket), bucket, IsEstimate: false);
-        Assert.IsType<ReplicaProtocol.ReplicaRefused>(
-            await _cluster.Replicas(0).Ask<IWireMessage>(count, Timeout.InfiniteTimeSpan));
-    }, ClusterVersion.Objects);
-
-    [Fact]
     public void A_damaged_key_counts_once_when_the_others_have_brought_it_back() => Run(async () =>
     {
         await Write(0, 5);
@@ -81,10 +66,9 @@ public sealed class CountsSpec : IDisposable
     /// <summary>Returns the partition of the bucket's first key.</summary>
     private PartitionId PartitionOf(BucketName bucket) => _cluster.Ring(0)!.PreferenceList(KeyOf(bucket, 0), 1).Partition;
 
-    private void Run(Func<Task> test, int version = ClusterVersion.Highest)
+    private void Run(Func<Task> test)
     {
         _cluster = new SimulatedCluster(_world, nodes: 3, "", Scenario.Named("strong")!.Buckets);
-        for (var node = 0; node < 3; node++) _cluster.Install(node, version);
         _world.Run(async () =>
         {
             await _cluster.StartAll();

@@ -3,7 +3,6 @@ using KvStore.Commands;
 using KvStore.Commands.Transactions;
 using KvStore.Core.Calls;
 using KvStore.Core.Objects;
-using KvStore.Core.Placement;
 using KvStore.Simulator.Machines;
 using KvStore.Simulator.Worlds;
 using KvStore.Wire;
@@ -26,9 +25,7 @@ public sealed class CrossPartitionSpec : IDisposable
     private SimulatedCluster _cluster = null!;
     private SingleAttempts _client = null!;
     private CrossPartitionSession _session = null!;
-    private SloppySession _sloppy = null!;
     private int _prefixes;
-    private bool _isSloppy;
 
     [Theory]
     [InlineData(true)]
@@ -42,13 +39,11 @@ public sealed class CrossPartitionSpec : IDisposable
             var transaction = Send(A, [.. keys.Select(key => (string[])["RPUSH", key, "x"])]);
             await _world.Delay(instant);
             if (crashes) _cluster.Crash(A, CrashKind.Reset);
-            else if (_isSloppy) _sloppy.Pause();
             else _cluster.Machine(A).Pause();
             var lengths = await LengthsOf(keys);
 
             // The paused coordinator continues after the others have decided without it, and repeats an aborted attempt.
             if (crashes) await _cluster.Start(A);
-            else if (_isSloppy) _sloppy.Resume();
             else _cluster.Machine(A).Resume();
             var result = await transaction;
             await Wait(6);
@@ -61,46 +56,6 @@ public sealed class CrossPartitionSpec : IDisposable
 
         Assert.Equal([0, 1], applied.Order());
     });
-
-    [Theory]
-    [InlineData(B, C)]
-    [InlineData(C, B)]
-    public void A_decision_that_reaches_one_primary_before_its_leader_crashes_is_repaired_with_its_part(
-        int reached, int missed) => RunWithoutLog(async () =>
-        {
-            var keys = await CrashLeaderAfterOneCopy(part: 0, reached, missed);
-            _cluster.HealAll();
-            await _cluster.Start(A);
-
-            while (HasReservation(reached)) await Wait(0.01);
-            await Wait(0.1);
-            foreach (var key in keys)
-                Assert.True((await CopyOn(missed, key)).Set.StateEquals((await CopyOn(reached, key)).Set), key);
-            foreach (var key in keys) Assert.Equal(["2"], (await _client.Get(missed, KeyOf(key))).Done());
-        });
-
-    [Theory]
-    [InlineData(B, C, 0.1)]
-    [InlineData(C, B, 0.1)]
-    [InlineData(B, C, 5)]
-    [InlineData(C, B, 5)]
-    public void A_commit_that_reaches_one_primary_before_its_leader_crashes_is_applied_once(
-        int reached, int missed, double downtime) => RunWithoutLog(async () =>
-        {
-            var keys = await CrashLeaderAfterOneCopy(part: 1, reached, missed);
-            await Wait(downtime);
-            _cluster.HealAll();
-            await _cluster.Start(A);
-            Assert.True(HasReservation(A));
-
-            while (HasReservation(A)) await Wait(0.1);
-            _cluster.Isolate(reached);
-            await Wait(1);
-            foreach (var key in keys) Assert.Equal(["2"], (await _client.Get(A, KeyOf(key))).Done());
-            _cluster.HealAll();
-            Assert.Empty(await Convergence.Check(_world, _cluster, keys.Select(KeyOf)));
-            foreach (var key in keys) Assert.Equal(["2"], (await _client.Get(A, KeyOf(key))).Done());
-        });
 
     /// <summary>If recovery ran the part again under a new dot, the two increments would merge as concurrent ones.</summary>
     [Fact]
@@ -259,25 +214,6 @@ public sealed class CrossPartitionSpec : IDisposable
         foreach (var key in keys) Assert.Equal(["2"], (await _client.Get(B, KeyOf(key))).Done());
     });
 
-    [Theory]
-    [InlineData(0)]
-    [InlineData(1)]
-    public void Sloppy_recovery_waits_for_the_only_primary_that_has_run_a_part(int part) => RunWithoutLog(async () =>
-    {
-        var keys = await CrashLeaderAfterOneCopy(part, reached: B, missed: C);
-        _cluster.Machine(B).Pause();
-        // The messages that the cut has held back must not reach C.
-        _cluster.BreakConnections();
-        _cluster.HealAll();
-        await _cluster.Start(A);
-        await Wait(40);
-
-        _cluster.Machine(B).Resume();
-        while (ReservationsLeft.In(_cluster).Any()) await Wait(0.1);
-        Assert.Empty(await Convergence.Check(_world, _cluster, keys.Select(KeyOf)));
-        foreach (var key in keys) Assert.Equal(["2"], (await _client.Get(A, KeyOf(key))).Done());
-    });
-
     [Fact]
     public void Scripts_that_each_discover_the_key_of_the_other_both_finish() => Run(async () =>
     {
@@ -305,56 +241,24 @@ public sealed class CrossPartitionSpec : IDisposable
     });
 
     [Theory]
-    [Trait("Run", "Release")]
-    [InlineData("write")]
-    [InlineData("read")]
-    [InlineData("pause")]
-    public void Transactions_without_a_log_are_isolated_and_atomic_too(string rival)
-    {
-        _isSloppy = true;
-        if (rival == "write") A_plain_write_does_not_pass_between_the_check_of_a_watched_key_and_the_commit();
-        else if (rival == "read") A_client_that_sees_one_part_sees_the_others();
-        else A_transaction_is_atomic_whenever_its_coordinator_fails(crashes: false);
-    }
-
-    [Theory]
     [Trait("Run", "Planted")]
     [InlineData("WriteIgnoresReservation")]
     [InlineData("ReadIgnoresReservation")]
-    [InlineData("DecisionIgnored")]
-    [InlineData("DecisionRepairedAlone")]
-    [InlineData("ReservationRepairedAlone")]
     public void A_planted_bug_is_found(string bug)
     {
         using var planted = PlantedBug.Enable(bug);
-        _isSloppy = true;
-        Assert.Throws<SimulationException>(bug switch
-        {
-            "WriteIgnoresReservation" => A_plain_write_does_not_pass_between_the_check_of_a_watched_key_and_the_commit,
-            "ReadIgnoresReservation" => A_client_that_sees_one_part_sees_the_others,
-            "DecisionRepairedAlone" =>
-                () => A_decision_that_reaches_one_primary_before_its_leader_crashes_is_repaired_with_its_part(C, B),
-            "ReservationRepairedAlone" =>
-                () => A_commit_that_reaches_one_primary_before_its_leader_crashes_is_applied_once(C, B, 5),
-            _ => new Action(() => A_transaction_is_atomic_whenever_its_coordinator_fails(crashes: false)),
-        });
+        Assert.Throws<SimulationException>(bug == "WriteIgnoresReservation"
+            ? A_plain_write_does_not_pass_between_the_check_of_a_watched_key_and_the_commit
+            : new Action(A_client_that_sees_one_part_sees_the_others));
     }
 
     public void Dispose() => _world.Dispose();
 
     private long Batches => Enumerable.Range(0, _cluster.Count).Sum(node => _cluster.Node(node)!.Requests.Started);
 
-    /// <summary>Runs with the sloppy commit of release 0.4.0, whose decisions are ordinary keys.</summary>
-    private void RunWithoutLog(Func<Task> test)
-    {
-        _isSloppy = true;
-        Run(test);
-    }
-
     private void Run(Func<Task> test)
     {
         _cluster = new SimulatedCluster(_world, nodes: 3);
-        _sloppy = new SloppySession(_world, _cluster);
         (_client, _session) = (new SingleAttempts(_world, _cluster), new CrossPartitionSession(_world, _cluster));
         _world.Run(async () =>
         {
@@ -366,7 +270,7 @@ public sealed class CrossPartitionSpec : IDisposable
     }
 
     private async Task<RequestResult> Send(int node, IReadOnlyList<string[]> commands, params WatchedKey[] watched) =>
-        _isSloppy ? await _sloppy.Send(node, commands, watched) : (await _session.Send(node, commands, watched)).Result;
+        (await _session.Send(node, commands, watched)).Result;
 
     private bool HasReservation(int node) =>
         ReservationsLeft.In(_cluster).Any(found => found.StartsWith($"n{node + 1} ", StringComparison.Ordinal));

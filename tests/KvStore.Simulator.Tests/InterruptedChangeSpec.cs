@@ -143,15 +143,8 @@ public sealed class InterruptedChangeSpec
                 StringComparison.Ordinal);
         await Do(cluster, via, new RingCommands.Stage(new RingChange.Remove(lost)));
         var planned = await Ask<RingCommands.Planned>(cluster, via, RingCommands.Plan.Instance);
-        var dropsStrongKeys = planned.Value is null;
-        if (dropsStrongKeys)
-        {
-            Assert.Contains("kv bucket drop", planned.Refusal, StringComparison.Ordinal);
-            await Do(cluster, via, new RingCommands.ChangeBucket(new BucketChange.Drop(RegisterClients.Bucket)));
-            planned = await Ask<RingCommands.Planned>(cluster, via, RingCommands.Plan.Instance);
-        }
         await Do(cluster, via, new RingCommands.Commit(AcceptRisk: planned.Value!.IsAtRisk));
-        return dropsStrongKeys || planned.Value.IsAtRisk;
+        return planned.Value.IsAtRisk;
     }
 
     private void Run(string kind, ulong seed, Func<World, SimulatedCluster, Task> scenario)

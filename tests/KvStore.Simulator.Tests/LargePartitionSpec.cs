@@ -46,23 +46,6 @@ public sealed class LargePartitionSpec : LargePartitionTests
     });
 
     [Fact]
-    public void Nothing_that_an_older_release_would_not_maintain_is_stored_beforeCluster_version_4() => Run(async () =>
-    {
-        await Replicate(2 * IndexedFrom);
-        var store = Cluster.Node(0)!.Disk.Store;
-        store.Flush();
-        Assert.True(store.Statistics().Levels.Sum(level => level.Bytes) > 2 * IndexedFrom * ValueBytes, "a table is compressed");
-        Assert.Equal((0, 0), (Records(DataKeys.NamesOf(Partition, BucketName.Default)), Records(DataKeys.TotalsOf(Partition))));
-
-        await Cluster.UpgradeAll();
-        while (!VersionGate.IsOpen(Cluster.Ring(0)!)) await World.Delay(TimeSpan.FromSeconds(1));
-        await Write(0, 1);
-        await World.Delay(TimeSpan.FromSeconds(1));
-        await Listed([.. Enumerable.Range(0, 2 * IndexedFrom)]);
-        Assert.Equal(1, Records(DataKeys.TotalsOf(Partition)));
-    }, version: ClusterVersion.V4 - 1);
-
-    [Fact]
     [Trait("Run", "Release")]
     public void Counts_follow_more_expiries_than_they_track_and_survive_a_crash_without_reading_all_keys() => Run(async () =>
     {
@@ -127,10 +110,8 @@ public sealed class LargePartitionSpec : LargePartitionTests
         }
     });
 
-    [Theory]
-    [InlineData(ClusterVersion.V5, 1)]
-    [InlineData(ClusterVersion.V6, 2)]
-    public void Filters_omit_the_name_index_only_fromCluster_version_6(int version, byte tableFormat) => Run(async () =>
+    [Fact]
+    public void Filters_omit_the_name_index() => Run(async () =>
     {
         await Write(0, 2 * IndexedFrom);
         Cluster.Node(0)!.Disk.Store.Flush();
@@ -138,7 +119,7 @@ public sealed class LargePartitionSpec : LargePartitionTests
         using var table = Cluster.Files(0).OpenRead($"/data/{newest}");
         var versionAndMagic = new byte[12];
         table.Read(table.Length - versionAndMagic.Length, versionAndMagic);
-        Assert.Equal(tableFormat, versionAndMagic[0]);
+        Assert.Equal(2, versionAndMagic[0]);
         await Listed([.. Enumerable.Range(0, 2 * IndexedFrom)]);
-    }, version);
+    });
 }

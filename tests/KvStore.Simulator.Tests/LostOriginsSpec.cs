@@ -74,26 +74,6 @@ public sealed class LostOriginsSpec : IDisposable
         await UntilStored(0);
     });
 
-    [Fact]
-    [Trait("Run", "Release")]
-    public void What_a_cluster_has_kept_at_version_5_is_reaped_after_the_upgrade() => Run(3, async () =>
-    {
-        await WriteExpiring();
-        await Replace(2, ClusterVersion.V5);
-        await _world.Delay(20 * Second);
-        Repair();
-        await _world.Delay(40 * Second);
-        Assert.InRange(Stored(), 1, 3 * Keys);
-
-        foreach (var node in Running.ToList())
-        {
-            await _cluster.Stop(node);
-            _cluster.Install(node, ClusterVersion.Highest);
-            await _cluster.Start(node);
-        }
-        await UntilStored(0);
-    }, ClusterVersion.V5);
-
     /// <summary>The two writes have dots of one incarnation, whose node loses its data.</summary>
     [Fact]
     [Trait("Run", "Release")]
@@ -124,16 +104,14 @@ public sealed class LostOriginsSpec : IDisposable
 
     private static BucketKey KeyOf(string name) => new(BucketName.Default, Key.Of(name));
 
-    private void Run(int nodes, Func<Task> test, int highest = ClusterVersion.Highest, string reapInterval = "5s")
+    private void Run(int nodes, Func<Task> test, string reapInterval = "5s")
     {
         var settings = $"kv-store.anti-entropy {{ interval = 10m, reap-interval = {reapInterval} }}";
         _cluster = new SimulatedCluster(_world, nodes, settings);
-        for (var node = 0; node < nodes; node++) _cluster.Install(node, highest);
         _world.Run(async () =>
         {
             await _cluster.StartAll();
             await _cluster.Connected();
-            while (Running.Any(node => _cluster.Ring(node)!.Level != highest)) await _world.Delay(Second);
             await test();
         });
     }
@@ -154,11 +132,11 @@ public sealed class LostOriginsSpec : IDisposable
         return answers![0];
     }
 
-    private async Task Replace(int node, int highest = ClusterVersion.Highest)
+    private async Task Replace(int node)
     {
         var lost = _cluster.Id(node);
         _cluster.Crash(node, CrashKind.Reset);
-        var successor = _cluster.Add(highest: highest);
+        var successor = _cluster.Add();
         await _world.Delay(10 * Second);
         await Commit(new RingCommands.StageReplace(lost, _cluster.Id(successor)), lost);
     }

@@ -86,8 +86,7 @@ public sealed class MixedVersionSpec
     public void A_node_that_restarts_with_a_version_cap_keeps_the_cluster_version_down_despite_its_earlier_report(
         int seed)
     {
-        // The ring is at version 5, so any lower value is treated as 5.
-        var held = $"kv-store.node.max-cluster-version = {seed}";
+        var held = $"kv-store.node.max-cluster-version = {ClusterVersion.Lowest}";
         using var world = new World(SimulationOptions.Draw((ulong)seed, "levels"));
         var cluster = new SimulatedCluster(world, nodes: 3, settings: "kv-store.timeouts.gossip-interval = 5s");
         world.Run(async () =>
@@ -118,135 +117,17 @@ public sealed class MixedVersionSpec
         });
     }
 
-    [Theory]
-    [InlineData(ClusterVersion.First)]
-    [InlineData(ClusterVersion.Commands)]
-    [InlineData(ClusterVersion.Objects)]
-    [InlineData(ClusterVersion.V4)]
-    public void A_new_node_waits_and_changes_nothing_while_another_is_held_below_version_5(int version)
+    [Fact]
+    public void A_refused_recovery_says_how_to_save_the_data_of_a_strong_bucket()
     {
-        using var world = new World(SimulationOptions.Draw(1, "levels"));
-        var cluster = new SimulatedCluster(world, nodes: 3);
-        world.Run(async () =>
-        {
-            await Found(cluster, version);
-            var before = cluster.Ring(0)!;
-            await Restart(cluster, 0, Later);
-            await world.Delay(TimeSpan.FromSeconds(30));
+        var ids = Enumerable.Range(1, 5).Select(node => new NodeId((ulong)node, 1)).ToArray();
+        var first = RingPlanner.Create(new ClusterId(1, 1), [.. ids.Select(id => RingMember.Of(id, $"n{id.High}:1"))], 64);
+        var locks = new BucketChange.Create(BucketName.Create("locks"), BucketPolicy.Strong, Quorum.OfMajorities(3, false));
+        Assert.Null(RingSteps.ChangeBucket(first, locks, out var ring));
 
-            var refusal = Assert.IsType<ClientProtocol.BadRequest>(await Put(cluster, 0, Budget));
-            Assert.True(refusal.IsTemporary);
-            Assert.Contains($"{cluster.Node(2)!.Settings.Id}. For a rolling upgrade", refusal.Text, StringComparison.Ordinal);
-            Assert.EndsWith(cluster.Node(0)!.WhyNotServing!, refusal.Text, StringComparison.Ordinal);
-            Assert.All(Enumerable.Range(0, 3), node => Assert.Equal(0, cluster.Node(node)!.Keys));
+        var refusal = RingRecovery.Refusal(ring!, ids[0], ids.Skip(1).ToHashSet());
 
-            await Restart(cluster, 0, version);
-            Assert.True(cluster.Ring(0)!.IsSameAs(before));
-        });
-    }
-
-    [Theory]
-    [InlineData(ClusterVersion.First, "", Later)]
-    [InlineData(ClusterVersion.Commands, "", Later)]
-    [InlineData(ClusterVersion.Objects, "", Later)]
-    [InlineData(ClusterVersion.V4, "", Later)]
-    [InlineData(ClusterVersion.First, "kv-store.node.max-cluster-version = 5", ClusterVersion.Lowest)]
-    public void A_request_waits_until_an_old_ring_is_raised(int version, string settings, int raisedTo)
-    {
-        using var world = new World(SimulationOptions.Draw(1, "levels"));
-        var cluster = new SimulatedCluster(world, nodes: 3, settings);
-        world.Run(async () =>
-        {
-            await Found(cluster, version);
-            for (var node = 0; node < 3; node++) await cluster.Stop(node);
-            for (var node = 0; node < 3; node++) cluster.Install(node, Later);
-            for (var node = 0; node < 3; node++) await cluster.Start(node);
-            Assert.NotNull(cluster.Node(0)!.WhyNotServing);
-
-            var reply = await Put(cluster, 0, TimeSpan.FromSeconds(10));
-            Assert.Equal(RequestResult.Done, Assert.IsType<ClientProtocol.PutDone>(reply).Result);
-            Assert.Equal((raisedTo, null), (cluster.Ring(0)!.Level, cluster.Node(0)!.WhyNotServing));
-        });
-    }
-
-    [Theory]
-    [InlineData(ClusterVersion.First)]
-    [InlineData(ClusterVersion.V4)]
-    public void An_old_ring_with_a_lost_member_is_raised_once_that_member_is_removed(int version)
-    {
-        using var world = new World(SimulationOptions.Draw(1, "levels"));
-        var cluster = new SimulatedCluster(world, nodes: 4);
-        world.Run(async () =>
-        {
-            await Found(cluster, version);
-            var lost = cluster.Node(3)!.Settings.Id;
-            cluster.Crash(3, Machines.CrashKind.Reset);
-            for (var node = 0; node < 3; node++) await Restart(cluster, node, Later);
-            await world.Delay(TimeSpan.FromSeconds(30));
-            Assert.Contains($"reachable: {lost}. If one is", cluster.Node(0)!.WhyNotServing, StringComparison.Ordinal);
-
-            await cluster.Node(0)!.RingOwner.Ask(new RingCommands.Stage(new RingChange.Remove(lost)), Timeout.InfiniteTimeSpan);
-            await cluster.CommitStaged(0, ring => ring.IsLost(lost) || !ring.Contains(lost));
-            await Risen(world, cluster, nodes: 3);
-            for (var node = 0; node < 3; node++) await Write(cluster, node);
-        });
-    }
-
-    [Theory]
-    [InlineData(ClusterVersion.First)]
-    [InlineData(ClusterVersion.Objects)]
-    [InlineData(ClusterVersion.V4)]
-    public void A_node_that_is_held_below_version_5_refuses_to_start_and_keeps_its_ring(int version)
-    {
-        using var world = new World(SimulationOptions.Draw(1, "levels"));
-        var cluster = new SimulatedCluster(world, nodes: 3);
-        world.Run(async () =>
-        {
-            await Found(cluster, version);
-            var before = cluster.Ring(0)!;
-            for (var node = 1; node < 3; node++) await Restart(cluster, node, Later);
-            cluster.Set(0, $"kv-store.node.max-level = {version}");
-            var refusal = await Assert.ThrowsAsync<NodeStoppedException>(() => Restart(cluster, 0, Later));
-            Assert.Contains("start the previous release again", refusal.Message, StringComparison.Ordinal);
-
-            cluster.Crash(0, Machines.CrashKind.Reset);
-            cluster.Set(0, "");
-            cluster.Install(0, version);
-            await cluster.Start(0);
-            await world.Delay(TimeSpan.FromSeconds(15));
-            Assert.All(Enumerable.Range(0, 3), node => Assert.True(cluster.Ring(node)!.IsSameAs(before)));
-        });
-    }
-
-    [Theory]
-    [InlineData(ClusterVersion.Objects, 1)]
-    [InlineData(ClusterVersion.Objects, 3)]
-    [InlineData(ClusterVersion.V4, 3)]
-    public void A_refusal_because_of_a_strong_bucket_says_how_to_save_its_data(int version, int copies)
-    {
-        using var world = new World(SimulationOptions.Draw(1, "levels"));
-        var cluster = new SimulatedCluster(world, nodes: 5);
-        world.Run(async () =>
-        {
-            await Found(cluster, version);
-            var ids = Enumerable.Range(0, 5).Select(node => cluster.Node(node)!.Settings.Id).ToArray();
-            await Ask(new RingCommands.ChangeBucket(new BucketChange.Create(
-                BucketName.Create("locks"), BucketPolicy.Strong, Quorum.OfMajorities(copies, sloppy: false))));
-            await Ask(new RingCommands.Stage(new RingChange.Remove(ids[1])));
-            await Ask(new RingCommands.Stage(new RingChange.Remove(ids[2])));
-            var (_, refusal) = await cluster.Node(0)!.RingOwner.Ask<RingCommands.Planned>(
-                RingCommands.Plan.Instance, Timeout.InfiniteTimeSpan);
-            if (copies == 1) refusal = (await Ask(new RingCommands.Commit(false))).Message;
-
-            Assert.Contains("drop", refusal, StringComparison.OrdinalIgnoreCase);
-            Assert.Contains("export the bucket first", refusal, StringComparison.Ordinal);
-            Assert.Contains(
-                "Back up the survivors", RingRecovery.Refusal(cluster.Ring(0)!, ids[0], ids.Skip(1).ToHashSet()),
-                StringComparison.Ordinal);
-        });
-
-        Task<RingCommands.Answered> Ask(object command) =>
-            cluster.Node(0)!.RingOwner.Ask<RingCommands.Answered>(command, Timeout.InfiniteTimeSpan);
+        Assert.Contains("Back up the survivors", refusal, StringComparison.Ordinal);
     }
 
     /// <summary>Starts a new cluster whose nodes support only the given version.</summary>
@@ -276,10 +157,10 @@ public sealed class MixedVersionSpec
         cluster.Crash(node, Machines.CrashKind.Reset);
     }
 
-    private static async Task Risen(World world, SimulatedCluster cluster, int? nodes = null)
+    private static async Task Risen(World world, SimulatedCluster cluster)
     {
         var end = world.Now + Longest;
-        while (Enumerable.Range(0, nodes ?? cluster.Count).Any(node => cluster.Ring(node)?.Level != Later))
+        while (Enumerable.Range(0, cluster.Count).Any(node => cluster.Ring(node)?.Level != Later))
         {
             Assert.True(world.Now < end, "the cluster version has not risen");
             await world.Delay(TimeSpan.FromSeconds(1));

@@ -1,7 +1,6 @@
 using Akka.Actor;
 using KvStore.Core.Causality;
 using KvStore.Core.Identity;
-using KvStore.Core.Placement;
 using KvStore.Data;
 using KvStore.Node.AntiEntropy;
 using KvStore.Node.Repair;
@@ -112,26 +111,6 @@ public sealed class NoRescanSpec : LargePartitionTests
 
         await Listed([.. Enumerable.Range(0, Keys)]);
     });
-
-    [Fact]
-    public void The_new_records_wait_for_cluster_version_6_and_are_then_added() => Run(async () =>
-    {
-        await Write(0, Keys);
-        await Write(0, 10, deletes: true);
-        await Reap();
-        Assert.Equal((0, 0), (Records(SavedTree.RangeOf(Partition)), Records(LeafIndex.Of(Partition))));
-        Assert.Empty(Store.Get(DataKeys.NameIndexMark(Partition))!);
-        Assert.Null(Store.Get(DataKeys.DueIndexMark(Partition)));
-
-        await Cluster.UpgradeAll();
-        while (Cluster.Ring(0)!.Level < ClusterVersion.V6) await World.Delay(TimeSpan.FromSeconds(1));
-        await Write(10, 20, deletes: true);
-
-        Assert.NotEmpty(Store.Get(DataKeys.NameIndexMark(Partition))!);
-        Assert.NotNull(Store.Get(SavedTree.MarkKey(Partition)));
-        Assert.Empty(DerivedRecordsCheck.Check(Cluster));
-        await Listed([.. Enumerable.Range(20, Keys - 20)]);
-    }, ClusterVersion.V5);
 
     private void AddStray() => Store.Put(DataKeys.State(Partition, KeyOf(StrayKey)), Stored(KeyOf(0))).ThrowIfRefused();
 

@@ -117,13 +117,13 @@ public sealed class OtherClusterSpec : IDisposable
     [Fact]
     public void A_context_from_before_an_upgrade_stays_valid() => _world.Run(async () =>
     {
-        for (var node = 0; node < Nodes; node++) _cluster.Install(node, ClusterVersion.V5);
+        for (var node = 0; node < Nodes; node++) _cluster.Install(node, ClusterVersion.Lowest);
         await Found(changesRing: false);
         await Write(0, "first");
         var before = (await Read(0)).Context;
 
         await _cluster.UpgradeAll();
-        while (_cluster.Ring(0)!.Level < ClusterVersion.V6) await _world.Delay(TimeSpan.FromSeconds(1));
+        while (_cluster.Ring(0)!.Level < ClusterVersion.Highest) await _world.Delay(TimeSpan.FromSeconds(1));
         await _cluster.Settled();
 
         Assert.Equal(before.ToArray(), (await Read(1)).Context.ToArray());

@@ -60,7 +60,7 @@ public sealed class RegisterCheckerSpec
     {
         ReadOnlyMemory<byte>? bytes = null;
         if (data is not null) bytes = Bytes(data);
-        return new RegisterOutcome.Done(new RegisterValue(bytes, version, []), version);
+        return new RegisterOutcome.Done(new VersionedData(bytes, version), version);
     }
 
     private static byte[] Bytes(string text) => Encoding.UTF8.GetBytes(text);

@@ -2,7 +2,6 @@ using System.Text;
 using Akka.Actor;
 using KvStore.Core.Calls;
 using KvStore.Core.Identity;
-using KvStore.Core.Placement;
 using KvStore.Core.StrongCalls;
 using KvStore.Data;
 using KvStore.Node;
@@ -42,12 +41,10 @@ public sealed class RestoredDirectorySpec : IDisposable
         await AssertAllServe();
     });
 
-    [Theory]
+    [Fact]
     [Trait("Run", "Release")]
-    [InlineData(ClusterVersion.V5, false)]
-    [InlineData(ClusterVersion.V6, true)]
-    public void From_version_6_a_restored_node_is_noticed_after_it_has_run_past_its_old_position(int version, bool stops) =>
-        Run("", version, async () =>
+    public void A_restored_node_is_noticed_after_it_has_run_past_its_old_position() =>
+        Run("", async () =>
         {
             var snapshot = _cluster.Files(2).Clone();
             await Write();
@@ -64,7 +61,7 @@ public sealed class RestoredDirectorySpec : IDisposable
             await _cluster.Start(0);
             await _world.Delay(Gossip);
 
-            Assert.Equal(stops, stopped.IsCompleted);
+            Assert.True(stopped.IsCompleted);
         });
 
     [Theory]
@@ -133,28 +130,13 @@ public sealed class RestoredDirectorySpec : IDisposable
             for (var key = 0; key < keys; key++) await AssertHas(key);
         });
 
-    [Fact]
-    [Trait("Run", "Release")]
-    public void A_readmission_before_the_upgrade_repairs_the_logs_at_once() => Run("", ClusterVersion.V5, async () =>
-    {
-        for (var node = 0; node < 3; node++) await _cluster.Stop(node);
-        for (var node = 0; node < 3; node++) _cluster.Readmit(node);
-        for (var node = 0; node < 3; node++) await _cluster.Start(node);
-
-        await AssertAllServe();
-        Assert.Equal(1, _cluster.Ring(0)!.Rewinds.Count);
-    });
-
     private static BucketKey KeyOf(int number) => new(BucketName.Default, Key.Of($"k{number}"));
 
     public void Dispose() => _world.Dispose();
 
-    private void Run(string settings, Func<Task> script) => Run(settings, ClusterVersion.Highest, script);
-
-    private void Run(string settings, int version, Func<Task> script)
+    private void Run(string settings, Func<Task> script)
     {
         _cluster = new SimulatedCluster(_world, nodes: 3, settings, Scenario.Named("strong")!.Buckets);
-        for (var node = 0; node < 3; node++) _cluster.Install(node, version);
         _world.Run(async () =>
         {
             await _cluster.StartAll();

@@ -4,6 +4,7 @@ using KvStore.Commands;
 using KvStore.Commands.Codecs;
 using KvStore.Core.Calls;
 using KvStore.Core.Identity;
+using KvStore.Core.Objects;
 using KvStore.Simulator.Worlds;
 using KvStore.Wire;
 
@@ -38,7 +39,8 @@ internal sealed class SingleAttempts(World world, SimulatedCluster cluster)
     {
         ClientProtocol.PutDone put => (put.Result, []),
         ClientProtocol.GetDone { Result: GetResult.Done } get => (RequestResult.Done, [
-            .. get.State.Siblings.ToArray().Where(sibling => !sibling.IsTombstone).OrderByDescending(sibling => sibling.Timestamp)
+            .. ObjectView.Flatten(get.State).Siblings.ToArray().Where(sibling => !sibling.IsTombstone)
+                .OrderByDescending(sibling => sibling.Timestamp)
                 .Select(sibling => Encoding.UTF8.GetString(sibling.Value.Span))]),
         ClientProtocol.CommandDone { Result: RequestResult.Done } done when ReplyCodec.TryRead(done.Answer, out var answer) =>
             (RequestResult.Done, CommandSession.TextsOf(answer)),

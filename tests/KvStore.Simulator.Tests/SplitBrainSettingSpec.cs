@@ -17,11 +17,9 @@ public sealed class SplitBrainSettingSpec
     private static readonly BucketChange.Create Create = new(Jobs, BucketPolicy.Siblings, Quorum.Default);
     private static readonly BucketChange.Alter Alter = new(Jobs, Quorum.Default, TimeSpan.FromHours(1));
 
-    private static readonly Ring Old = RingPlanner
+    private static readonly Ring Upgraded = RingPlanner
         .Create(new ClusterId(1, 2), [.. Enumerable.Range(1, 3).Select(i => RingMember.Of(new((ulong)i, 1), $"h:{i}"))], 64)
-        .Next(level: ClusterVersion.V5);
-
-    private static readonly Ring Upgraded = Raised(Old);
+        .Next(level: ClusterVersion.V6);
 
     private static readonly Ring New = After(Upgraded, Alter with { Name = BucketName.Default, SplitBrainProtection = true });
 
@@ -30,10 +28,6 @@ public sealed class SplitBrainSettingSpec
     {
         Assert.True(IsProtected(After(Upgraded, Create)));
         Assert.False(IsProtected(After(Upgraded, Create with { SplitBrainProtection = false })));
-        Assert.False(IsProtected(Raised(After(Old, Create))));
-        Assert.StartsWith(
-            "Split-brain protection needs cluster version 6",
-            RingSteps.ChangeBucket(Old, Create with { SplitBrainProtection = true }, out _)!.Words, StringComparison.Ordinal);
     }
 
     [Theory]
@@ -53,7 +47,7 @@ public sealed class SplitBrainSettingSpec
     {
         var strong = new BucketChange.Create(Jobs, BucketPolicy.Strong, Quorum.OfMajorities(3, sloppy: false));
         Assert.NotNull(RingSteps.ChangeBucket(New, strong with { SplitBrainProtection = false }, out _));
-        Assert.NotNull(Restored(After(Old, strong)).Buckets.Find(Jobs));
+        Assert.NotNull(Restored(After(Upgraded, strong)).Buckets.Find(Jobs));
     }
 
     [Fact]
@@ -71,12 +65,11 @@ public sealed class SplitBrainSettingSpec
     }
 
     [Theory]
-    [InlineData(ClusterVersion.V5, true)]
     [InlineData(ClusterVersion.V6, true)]
     [InlineData(ClusterVersion.V7, false)]
     public void A_restore_leaves_it_off_only_if_it_was_turned_off_at_version_7(int version, bool isProtected)
     {
-        var saved = After(Old.Next(level: version), Create with { SplitBrainProtection = false });
+        var saved = After(Upgraded.Next(level: version), Create with { SplitBrainProtection = false });
 
         var logical = Restored(saved);
         var physical = RestoredRing.Of(saved, RestoredRing.NewClusterId(1), new Dictionary<NodeId, string>());
@@ -96,8 +89,6 @@ public sealed class SplitBrainSettingSpec
 
     private static bool IsProtected(Ring ring, string bucket = "jobs") =>
         ring.Buckets.Find(BucketName.Create(bucket))!.SplitBrainProtection;
-
-    private static Ring Raised(Ring ring) => RingSteps.Raise(ring, _ => ClusterVersion.V6)!;
 
     /// <summary>Both the change and the resulting ring pass through their encodings.</summary>
     private static Ring After(Ring ring, BucketChange change)

@@ -118,11 +118,6 @@ public sealed class StoredPagesSpec : IDisposable
         Assert.Equal(Enumerable.Range(0, keys).Select(key => KeyOf(key, tags: 10).Key).Order(), found.Order());
     });
 
-    [Fact]
-    public void There_are_no_pages_before_cluster_version_6() => Run(
-        async () => Assert.Equal(GetResult.QuorumImpossible, (await Page(Partition, new StoredRange(default))).Result),
-        ClusterVersion.V5);
-
     public void Dispose() => _world.Dispose();
 
     private static BucketKey KeyOf(int number, int tags = 1) => new(BucketName.Default, Key.Of($"{{{number % tags}}}{number}"));
@@ -132,10 +127,9 @@ public sealed class StoredPagesSpec : IDisposable
     private byte[]? Stored(Key key) =>
         _cluster.Node(0)!.Disk.Store.Get(DataKeys.State(Partition, new BucketKey(BucketName.Default, key)));
 
-    private void Run(Func<Task> test, int version = ClusterVersion.Highest)
+    private void Run(Func<Task> test)
     {
         _cluster = new SimulatedCluster(_world, nodes: 3);
-        for (var node = 0; node < 3; node++) _cluster.Install(node, version);
         _world.Run(async () =>
         {
             await _cluster.StartAll();

@@ -4,7 +4,6 @@ using KvStore.Core.Buckets;
 using KvStore.Core.Calls;
 using KvStore.Core.Identity;
 using KvStore.Core.PartitionLogs;
-using KvStore.Core.Placement;
 using KvStore.Core.Restoring;
 using KvStore.Core.Rows;
 using KvStore.Core.SortedRows;
@@ -187,16 +186,6 @@ public sealed class TableSimulationSpec : IDisposable
         Assert.Equal(RingCommands.Outcome.Refused, answer.Outcome);
     });
 
-    [Theory]
-    [InlineData(ClusterVersion.Objects)]
-    [InlineData(ClusterVersion.V4)]
-    public void An_older_cluster_version_refuses_tables_and_creates_no_bucket(int version) => Run(async () =>
-    {
-        var refusal = await Assert.ThrowsAsync<TableException>(() => On(0).Create());
-        Assert.Contains(VersionGate.Requirement(version), refusal.Message, StringComparison.Ordinal);
-        Assert.Null(_cluster.Ring(0)!.Buckets.Find(TableBucket.Name));
-    }, version);
-
     private static void Check(string name, ulong seed)
     {
         var violations = ClusterSimulation.Run(Scenario.Named(name)!, seed).Violations;
@@ -230,10 +219,9 @@ public sealed class TableSimulationSpec : IDisposable
         return new SavedRows(new LogCopies(bucket, logs[best], batch).Rows, new BucketRows(bucket));
     }
 
-    private void Run(Func<Task> test, int version = ClusterVersion.Highest)
+    private void Run(Func<Task> test)
     {
         _cluster = new SimulatedCluster(_world, nodes: 3);
-        for (var node = 0; node < 3; node++) _cluster.Install(node, version);
         _world.Run(async () =>
         {
             await _cluster.StartAll();

@@ -1,5 +1,4 @@
 using KvStore.Core.PartitionLogs;
-using KvStore.Core.Placement;
 using KvStore.Core.Replication;
 using KvStore.Simulator.Applications;
 using KvStore.Simulator.Atomicity;
@@ -66,7 +65,6 @@ internal static class ClusterSimulation
             async () =>
             {
                 await cluster.StartAll();
-                if (scenario.HasRegisters) await UpgradeWithRegisters(world, cluster, strong!);
                 // Nodes that have not connected yet are partitioned, and with fallbacks each side counts independently. Leaders
                 // also count no fallbacks during their first seconds.
                 if (scenario is { HasCommands: true, IsSloppy: true })
@@ -125,14 +123,6 @@ internal static class ClusterSimulation
             await scenario.Faults(world, cluster);
         }));
         return ResultOf(world, new History(), []);
-    }
-
-    /// <summary>Ends when the migration begins, so that it runs under the load and the faults.</summary>
-    private static async Task UpgradeWithRegisters(World world, SimulatedCluster cluster, RegisterClients strong)
-    {
-        await strong.StoreRegisters();
-        await cluster.UpgradeAll();
-        while (!VersionGate.IsOpen(cluster.Ring(0)!)) await world.Delay(TimeSpan.FromMilliseconds(20));
     }
 
     private static SimulatedCluster NewCluster(World world, Scenario scenario)

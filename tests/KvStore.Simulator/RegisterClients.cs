@@ -23,19 +23,6 @@ internal sealed class RegisterClients(World world, SimulatedCluster cluster, int
 
     public List<RegisterCall> History { get; } = [];
 
-    /// <summary>Gives every key a register, whose last change one node has missed.</summary>
-    public async Task StoreRegisters()
-    {
-        var writer = new RegisterWriter(world, cluster);
-        foreach (var key in Enumerable.Range(0, keys).Select(KeyOf))
-        {
-            await writer.Write(key, "outdated");
-            var value = await writer.Write(key, "stored", version: 2, missedBy: world.Random.Next(cluster.Count));
-            var put = new RegisterCommand.Put(value.Data!.Value);
-            History.Add(new RegisterCall(0, key, world.Now, world.Now, put, new RegisterOutcome.Done(value, value.Version)));
-        }
-    }
-
     /// <summary>Runs every client for the given number of operations, and then more slowly until a task has ended.</summary>
     public Task Run(int operations, Task? until = null) =>
         Task.WhenAll(Enumerable.Range(1, clients).Select(client => RunOne(client, operations, until)));

@@ -1,7 +1,6 @@
 using KvStore.Core.Identity;
 using KvStore.Core.Rows;
 using KvStore.Core.Strong;
-using KvStore.Core.Transactions;
 using KvStore.Data;
 using KvStore.Node;
 using KvStore.Simulator.Worlds;
@@ -32,9 +31,6 @@ internal static class ReservationsLeft
     [
         .. StoredReservations.PartsIn(node.Disk.Store, partition),
         .. StrongReservation.In(LogCheck.LogOf(node, partition)),
-        .. StoredReservations.In(node.Disk.Store, partition)
-            .Where(stored => !PartKeys.IsRecord(stored.Record) && Reservation.In(stored.State).Count > 0)
-            .Select(stored => $"{stored.Record}"),
     ];
 
     private static IEnumerable<(int Index, KvNode Node, PartitionId Partition)> Copies(SimulatedCluster cluster) =>

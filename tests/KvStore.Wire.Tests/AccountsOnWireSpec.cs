@@ -17,7 +17,7 @@ public sealed class AccountsOnWireSpec
         ],
         [new RevokedCertificate(new CertificateId("I", "A"), "S", 5)]);
 
-    private static readonly Ring WithAccounts = WireSamples.Changing().Next(level: ClusterVersion.V4, accounts: Accounts);
+    private static readonly Ring WithAccounts = WireSamples.Changing().Next(accounts: Accounts);
 
     [Fact]
     public void The_stored_form_is_as_documented() => Assert.Equal(
@@ -34,7 +34,7 @@ public sealed class AccountsOnWireSpec
     }
 
     [Fact]
-    public void Rules_digests_and_nopass_wait_for_version_5_and_an_earlier_release_reads_their_account_as_disabled()
+    public void Rules_digests_and_nopass_keep_their_stored_form()
     {
         var plain = Accounts.Accounts[0];
         Account[] extended =
@@ -46,8 +46,7 @@ public sealed class AccountsOnWireSpec
         foreach (var account in extended)
         {
             var change = new AccountChange.Alter(account.Name, _ => account);
-            Assert.Contains("version 5", RingSteps.ChangeAccounts(WithAccounts, change, out _)?.Reason, StringComparison.Ordinal);
-            Assert.Null(RingSteps.ChangeAccounts(WithAccounts.Next(level: ClusterVersion.V5), change, out var ring));
+            Assert.Null(RingSteps.ChangeAccounts(WithAccounts, change, out var ring));
             var bytes = WireCodec.EncodeAccounts(ring!.Accounts);
             Assert.Equal(account, WireCodec.DecodeAccounts(bytes).Find(account.Name));
             Assert.Contains("0361707000", Convert.ToHexString(bytes), StringComparison.Ordinal);

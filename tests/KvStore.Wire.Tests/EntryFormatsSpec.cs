@@ -27,11 +27,11 @@ public sealed class EntryFormatsSpec
     }
 
     [Fact]
-    public void The_condition_of_an_overwrite_takes_no_space_from_cluster_version_6()
+    public void The_condition_of_an_overwrite_takes_no_space()
     {
         StoreReplica[] stores =
             [Store with { ReadClocks = [Store.Set.Context] }, Store with { ReadClocks = [VersionVector.Empty] }];
-        var flagged = new StoreKeys(stores) { FlagsOverwrites = true };
+        var flagged = new StoreKeys(stores);
 
         var decoded = Assert.IsType<StoreKeys>(RoundTrip(flagged));
 

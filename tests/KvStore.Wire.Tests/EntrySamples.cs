@@ -30,7 +30,7 @@ internal static class EntrySamples
             Store, Store with { ReadClocks = [State.Context] }, Store with { Term = new Term(8, Node) },
             Store with { Key = Plain, Term = Term.None, Budget = TimeSpan.Zero },
         ])),
-        ("store-keys-overwrite", new StoreKeys([Store with { ReadClocks = [State.Context] }, Store]) { FlagsOverwrites = true }),
+        ("store-keys-overwrite", new StoreKeys([Store with { ReadClocks = [State.Context] }, Store]) ),
         ("entry-replies", new EntryReplies(Node,
         [
             new(0, new ReplicaStored(Node, Durable: false)), new(255, new ReplicaStored(Node, Durable: true)), new(2, null, Data),

@@ -41,7 +41,6 @@ public sealed class LaterReleaseSpec
             NodeProtocol.Welcome or NodeProtocol.Apply or NodeProtocol.StageChange => 1,
             NodeProtocol.HelloRejected => 2,
             ReportProtocol.AskReport { HistoryAfter: null, SlowCommands: 0 } => 2,
-            ClientProtocol.Get get => get.KnowsStreams ? 1 : 2,
             BatchProtocol.ReadKeys reads => reads.Entries.Any(entry => entry.AcceptsHeader) ? 0 : 2 * reads.Count,
             ReplicaProtocol.ReplicaRead { Answer.ReservedBy.IsEmpty: true } read => read.IntactFor.Ticks == 0 ? 4 : 3,
             ReplicaProtocol.ReplicaRead => 2,
@@ -78,7 +77,6 @@ public sealed class LaterReleaseSpec
     {
         var message = sample.Message switch
         {
-            ClientProtocol.Get get => get with { KnowsArrays = true },
             ClientProtocol.Put put => put with { SinceFirstAttempt = TimeSpan.FromSeconds(3) },
             ClientProtocol.RunCommand command => command with { ReplyLimit = 300 },
             ClientProtocol.StrongKeyRequest strong => strong with { ReplyLimit = 300 },
@@ -175,15 +173,13 @@ public sealed class LaterReleaseSpec
                 writer.Count(message.Level);
             },
             static (ref WireReader reader) =>
-                new(reader.Epoch(), reader.HasMore ? reader.Count(ClusterVersion.Most) : ClusterVersion.First));
+                new(reader.Epoch(), reader.HasMore ? reader.Count(ClusterVersion.Most) : 1));
         var known = new RingEpoch(1, 9);
         var reader = new WireReader(WireCodec.Encode(new ClientProtocol.GetRing(known)));
-        Assert.Equal(new LaterGetRing(known, ClusterVersion.First), format.Read(ref reader));
+        Assert.Equal(new LaterGetRing(known, 1), format.Read(ref reader));
         var writer = new WireWriter();
         format.Write(writer, new LaterGetRing(known, 2));
         Assert.Equal(new ClientProtocol.GetRing(known), WireCodec.Decode(40, writer.Written.ToArray()));
-        var ring = WireSamples.Changing();
-        Assert.Equal(ClusterVersion.First, WireCodec.DecodeRing(WireCodec.EncodeRing(ring)).Level);
     }
 
     [Fact]

@@ -2,10 +2,8 @@ using KvStore.Core.Identity;
 using KvStore.Core.Objects;
 using KvStore.Core.PartitionLogs;
 using KvStore.Core.Paxos;
-using KvStore.Core.Registers;
 using KvStore.Core.Rows;
 using KvStore.Core.Strong;
-using KvStore.Core.StrongCalls;
 
 namespace KvStore.Wire.Tests;
 
@@ -54,10 +52,6 @@ internal static class LogSamples
         ("inspect-key", new LogProtocol.InspectKey(Epoch, Partition, Name)),
         ("key-inspected", new LogProtocol.KeyInspected(43, true, new StrongCopy(2, ObjectType.Set, 3, 4, 5, Data, 6, 7))),
         ("key-inspected-none", new LogProtocol.KeyInspected(43, false, Copy: null)),
-        ("export-page", new LogProtocol.ExportRegisters(Epoch, Partition, Name.Bucket, Name.Key, [])),
-        ("export-keys", new LogProtocol.ExportRegisters(Epoch, Partition, Name.Bucket, default, [Name.Key])),
-        ("exported", new LogProtocol.RegistersExported(
-            Node, new RegisterPage([new FrozenRegister(Name.Key, Low, new RegisterValue(Data, 12, []))], true, 9))),
         ("find-oldest-reservation", new LogProtocol.FindOldestReservation(Epoch)),
         ("oldest-reservation", new LogProtocol.OldestReservation(Node, 43)),
         ("find-oldest-reservation-without", new LogProtocol.FindOldestReservation(Epoch) { Absent = [Node] }),

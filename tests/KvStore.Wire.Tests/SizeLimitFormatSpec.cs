@@ -29,13 +29,11 @@ public sealed class SizeLimitFormatSpec
     }
 
     [Fact]
-    public void An_order_of_eviction_is_stored_from_version_6_and_ends_with_its_action()
+    public void An_order_of_eviction_is_stored_and_ends_with_its_action()
     {
         var create = Cache with { WhenFull = WhenFull.EvictExpiring, EvictBy = EvictionOrder.Ttl };
-        var old = WireSamples.Changing().Next(level: ClusterVersion.V5);
-        Assert.StartsWith("This order of eviction needs cluster version 6", RingSteps.ChangeBucket(old, create, out _)!.Words);
 
-        Assert.Null(RingSteps.ChangeBucket(old.Next(level: ClusterVersion.V6), create, out var ring));
+        Assert.Null(RingSteps.ChangeBucket(WireSamples.Changing(), create, out var ring));
         Assert.Equal(EvictionOrder.Ttl, WireCodec.DecodeRing(WireCodec.EncodeRing(ring!)).Buckets.Find(Cache.Name)!.EvictBy);
 
         var alter = new BucketChange.Alter(Cache.Name, Cache.Quorum, null);
@@ -49,8 +47,4 @@ public sealed class SizeLimitFormatSpec
             return next!.Buckets.Find(Cache.Name)!.EvictBy;
         }
     }
-
-    [Fact]
-    public void A_ring_that_cannot_store_a_size_limit_refuses_it() => Assert.StartsWith(
-        "Size limits need cluster version 5", RingSteps.ChangeBucket(WireSamples.Changing(), Cache, out _)!.Words);
 }

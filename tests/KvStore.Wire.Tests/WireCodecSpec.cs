@@ -1,8 +1,6 @@
 using System.Runtime.CompilerServices;
 using KvStore.Core.Identity;
-using KvStore.Core.Paxos;
 using KvStore.Core.Placement;
-using KvStore.Core.StrongCalls;
 
 namespace KvStore.Wire.Tests;
 
@@ -69,6 +67,12 @@ public sealed class WireCodecSpec
         for (var length = 0; length < bytes.Length; length++)
         {
             var cut = bytes.AsMemory(0, length);
+            if (message is ClientProtocol.Get && bytes.Length - length <= 3)
+            {
+                Assert.True(((ClientProtocol.Get)WireCodec.Decode(WireCodec.ManifestOf(message), cut)).IsFromOldClient);
+                continue;
+            }
+
             // StoreReplica has been extended twice.
             var missing = bytes.Length - length == ends ? LaterFields(message)
                 : message is ReplicaProtocol.StoreReplica && length == bytes.Length - 1 ? 1
@@ -171,20 +175,21 @@ public sealed class WireCodecSpec
     [Fact]
     public void Sites_that_are_unset_off_or_ordered_stay_distinct()
     {
-        var unset = WireSamples.Changing().Next(level: ClusterVersion.V5);
+        var unset = WireSamples.Changing();
         Ring[] rings = [unset, unset.WithSites([]), unset.WithSites("a", "b"), unset.WithSites("b", "a")];
         foreach (var ring in rings)
             Assert.Same(ring, Assert.Single(rings, WireCodec.DecodeRing(WireCodec.EncodeRing(ring)).IsSameAs));
     }
 
-    /// <summary>
-    /// This holds at cluster version 1, where earlier releases also read the ring. The file has a ring as release 0.1.0 wrote it.
-    /// </summary>
+    /// <summary>The file has a ring as release 0.1.0 wrote it. A node reads it to convert or refuse it.</summary>
     [Fact]
-    public void The_bytes_of_a_ring_on_disk_are_those_of_every_release() =>
-        Assert.Equal(
-            File.ReadAllText(GoldenFile("ring.txt")).Trim(),
-            Convert.ToHexStringLower(WireCodec.EncodeRing(WireSamples.Changing())));
+    public void A_ring_of_the_first_release_is_read_with_its_cluster_version()
+    {
+        var old = WireCodec.DecodeRing(Convert.FromHexString(File.ReadAllText(GoldenFile("ring.txt")).Trim()));
+
+        Assert.Equal(ClusterVersion.First, old.Level);
+        Assert.True(old.Next(level: ClusterVersion.V6).IsSameAs(WireSamples.Changing().Next()));
+    }
 
     /// <summary>Returns the message without the trailing fields that are omitted when they are empty.</summary>
     private static IWireMessage WithoutTermFields(IWireMessage message) => message switch
@@ -218,10 +223,7 @@ public sealed class WireCodecSpec
     {
         ReplicaProtocol.StoreReplica { Answers.IsEmpty: true } or ReplicaProtocol.ReadReplica { Repeats.IsEmpty: true }
             or ReplicaProtocol.ReplicaRead { Answers.IsEmpty: true } => message,
-        ReplicaProtocol.AcceptRegister accept => accept with { Next = default },
-        ReplicaProtocol.RegisterAnswered { Reply: AcceptorReply<RegisterValue>.Accepted accepted } answered =>
-            answered with { Reply = accepted with { Next = default } },
-        ClientProtocol.Get or ClientProtocol.Put => message,
+        ClientProtocol.Put => message,
         GossipProtocol.Gossip gossip => gossip with { Clock = null },
         ClientProtocol.ListKeys list => list with { Only = null },
         ReplicaProtocol.ListReplica list => list with { Only = null },

@@ -1,4 +1,3 @@
-using System.Collections.Immutable;
 using KvStore.Core.AntiEntropy;
 using KvStore.Core.Buckets;
 using KvStore.Core.Calls;
@@ -16,7 +15,6 @@ using KvStore.Core.Membership;
 using KvStore.Core.Objects;
 using KvStore.Core.Paxos;
 using KvStore.Core.Placement;
-using KvStore.Core.Registers;
 using KvStore.Core.Replication;
 using KvStore.Core.Routing;
 using KvStore.Core.StrongCalls;
@@ -43,20 +41,15 @@ internal static class WireSamples
         .Update(VersionVector.Empty, Sibling.OfValue(Dot, Data).With(Request, new HybridTimestamp(99), 1_700_000_000_000))
         .Update(VersionVector.Empty, Sibling.Tombstone(new Dot(Incarnation.Of(B, 1, 1), 5)));
     private static readonly Cell Field = new(Data, Data, new CellWrite(Dot, new HybridTimestamp(99)));
-    private static readonly RegisterValue Value = new(Data, 12, [new RecentRequest(Request, 12)]);
-    private static readonly RegisterValue Remembering = new(
-        Data, 12, [new RecentRequest(Request, 11) { Answer = Data }, new RecentRequest(new RequestId(5, 9), 12)])
-    {
-        ExpiresAt = 1_700_000_000_000,
-        History = new RegisterRequestHistory(1_600_000_000_000, 3, 4, [new RequestId(Request.Session, 6)]),
-    };
+    private static readonly VersionedData Value = new(Data, 12);
 
     private static readonly Ring Settled = RingPlanner.Create(
-        Cluster, [new RingMember(A, "a:4053", "r1", 100, RingMemberStatus.Valid), RingMember.Of(B, "b:4053", "r2")], 64, 2);
+        Cluster, [new RingMember(A, "a:4053", "r1", 100, RingMemberStatus.Valid), RingMember.Of(B, "b:4053", "r2")], 64, 2)
+        .AtVersion6();
 
     public static IEnumerable<(string Name, IWireMessage Message)> All =>
     [
-        .. Replica(), .. Client(), .. Registers(), .. Exchanges(), .. Nodes(), .. RingLogs(), .. Transfers(), .. Leaders(),
+        .. Replica(), .. Client(), .. StrongKeys(), .. Exchanges(), .. Nodes(), .. RingLogs(), .. Transfers(), .. Leaders(),
         .. LogSamples.All, .. Formations(),
         .. PubSubSamples.All, .. AnnouncementSamples.All, .. EntrySamples.All, .. ImageSamples.All,
     ];
@@ -69,16 +62,23 @@ internal static class WireSamples
         var next = plan!.Next;
         return new Ring(
             next.Cluster, next.Epoch, 2, next.Members, next.Owners, next.NextOwners, next.Phases, [new NodeId(7, 7)],
-            Buckets(next.Epoch));
+            Buckets(next.Epoch))
+        {
+            Level = next.Level,
+        };
     }
 
-    /// <summary>A ring above cluster version 1.</summary>
+    /// <summary>A ring of a later release.</summary>
     public static Ring Raised()
     {
         var create = new BucketChange.Create(BucketName.Create("tagged"), BucketPolicy.Siblings, Quorum.OfMajorities(1));
         RingSteps.ChangeBucket(RingSteps.Raise(Settled, _ => 300)!, create, out var ring);
         return ring!;
     }
+
+    /// <summary>The bytes of the samples must not change with the highest version.</summary>
+    private static Ring AtVersion6(this Ring ring) =>
+        new(ring.Cluster, ring.Epoch, ring.Replicas, ring.Members, ring.Owners) { Level = ClusterVersion.V6 };
 
     /// <summary>Buckets of each kind, and one that was dropped.</summary>
     private static BucketCatalogue Buckets(RingEpoch at) => new(
@@ -193,7 +193,6 @@ internal static class WireSamples
             ForwardedAtEpoch = Epoch,
         }),
         ("delete", new ClientProtocol.Put(Request, Key, null, Budget)),
-        ("get-any-type", new ClientProtocol.Get(Request, Key, Budget) { KnowsObjects = true }),
         ("delete-any-type", new ClientProtocol.Put(Request, Key, null, Budget) { ReplacesObjects = true }),
         ("get-done",
             new ClientProtocol.GetDone(Request, (GetResult)0, State, new OperationTally(2, 1, 0, 0, 0)) { Context = Data }),
@@ -232,32 +231,10 @@ internal static class WireSamples
         ("ring", new ClientProtocol.RingReply(Changing())),
     ];
 
-    private static IEnumerable<(string Name, IWireMessage Message)> Registers() =>
+    private static IEnumerable<(string Name, IWireMessage Message)> StrongKeys() =>
     [
-        ("prepare", new ReplicaProtocol.PrepareRegister(Epoch, Partition, Key, Low)),
-        ("accept", new ReplicaProtocol.AcceptRegister(Epoch, Partition, Key, Low, Value)),
-        ("accept-next", new ReplicaProtocol.AcceptRegister(Epoch, Partition, Key, Low, Remembering) { Next = High }),
-        ("read-register", new ReplicaProtocol.ReadRegister(Epoch, Partition, Key, Low)),
-        ("accept-set",
-            new ReplicaProtocol.AcceptRegister(
-                Epoch, Partition, Key, Low,
-                Value with { Type = ObjectType.Set, Data = MembersCodec.Encode(Members.Empty(ObjectType.Set).With(Data)) })),
-        ("accept-blank", new ReplicaProtocol.AcceptRegister(Epoch, Partition, Key, Low, RegisterValue.Blank(300))),
-        ("forget-register", new ReplicaProtocol.ForgetRegister(Epoch, Partition, Key, Low)),
-        ("raise-floor", new ReplicaProtocol.RaiseFloor(Epoch, Partition, new RegisterFloor(High, 300))),
-        ("drop-registers", new ReplicaProtocol.DropRegisters(Epoch, Partition)),
-        ("acceptors-done", new ReplicaProtocol.AcceptorsDone(A, Partition)),
-        ("accepted-next",
-            new ReplicaProtocol.RegisterAnswered(A, Key, new AcceptorReply<RegisterValue>.Accepted(Low) { Next = High })),
-        ("holds", new ReplicaProtocol.RegisterAnswered(A, Key, new AcceptorReply<RegisterValue>.ReadReply(High, Remembering))),
-        ("holds-known", new ReplicaProtocol.RegisterAnswered(A, Key, new AcceptorReply<RegisterValue>.ReadReply(High, null))),
         ("do-put-expiring", new ClientProtocol.StrongKeyRequest(
             Request, Key, new RegisterCommand.Put(Data) { ExpiresAt = 1_700_000_000_000 }, Budget)),
-        ("promised", new ReplicaProtocol.RegisterAnswered(A, Key, new AcceptorReply<RegisterValue>.Promised(High, Low, Value))),
-        ("promised-empty",
-            new ReplicaProtocol.RegisterAnswered(A, Key, new AcceptorReply<RegisterValue>.Promised(High, default, null))),
-        ("accepted", new ReplicaProtocol.RegisterAnswered(A, Key, new AcceptorReply<RegisterValue>.Accepted(High))),
-        ("rejected", new ReplicaProtocol.RegisterAnswered(A, Key, new AcceptorReply<RegisterValue>.Rejected(Low, High))),
         ("do-get", new ClientProtocol.StrongKeyRequest(Request, Key, new RegisterCommand.Get(), Budget)),
         ("do-put",
             new ClientProtocol.StrongKeyRequest(
@@ -417,7 +394,7 @@ internal static class WireSamples
                 new LeaderProtocol.RoutedRequest(term, [], timeout, Budget, new ClientProtocol.Put(Request, Key, Data, timeout))),
             ("routed-command", new LeaderProtocol.RoutedRequest(
                 term, [A, B], timeout, Budget, new ClientProtocol.RunCommand(Request, Key, Data, timeout) { Settled = 6 })),
-            ("routed-register", new LeaderProtocol.RoutedRequest(
+            ("routed-strong", new LeaderProtocol.RoutedRequest(
                 term, [A], timeout, Budget,
                 new ClientProtocol.StrongKeyRequest(Request, Key, new RegisterCommand.Get(), timeout))),
             ("not-routed", new LeaderProtocol.NotRouted(AttemptFailure.Interrupted)),

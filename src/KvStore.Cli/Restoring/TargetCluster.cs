@@ -7,6 +7,7 @@ using KvStore.Core.Calls;
 using KvStore.Core.Identity;
 using KvStore.Core.Journals;
 using KvStore.Core.Placement;
+using KvStore.Core.RollingUpgrade;
 using KvStore.Core.SortedRows;
 using KvStore.Tables.Restoring;
 using KvStore.Wire;
@@ -39,7 +40,7 @@ internal sealed class TargetCluster : IDisposable
     public long WallMilliseconds => (Time + Stopwatch.GetElapsedTime(_describedAt)).ToUnixTimeMilliseconds();
 
     /// <summary>Whether a table can stay in the status CREATING until it has all its items.</summary>
-    public bool HidesUnfinishedTables => _nodes.Status.Number("level") >= ClusterVersion.V7;
+    public bool HidesUnfinishedTables => Version7.HidesUnfinishedTables(_nodes.Status.Number("level"));
 
     public static async Task<TargetCluster> Open(ClusterAccess cluster, CancellationToken cancelled) =>
         new(await FailoverClient.Open(cluster, Timeout, cancelled));

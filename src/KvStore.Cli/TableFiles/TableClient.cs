@@ -2,6 +2,7 @@ using System.Text.Json;
 using KvStore.Cli.Exports;
 using KvStore.Cli.Nodes;
 using KvStore.Cli.Output;
+using KvStore.Core.RollingUpgrade;
 
 namespace KvStore.Cli.TableFiles;
 
@@ -41,7 +42,7 @@ internal sealed class TableClient(FailoverClient nodes, CancellationToken cancel
 
     /// <summary>Like <see cref="Create"/>. From cluster version 7, the table is CREATING until <see cref="Activate"/>.</summary>
     public Task<JsonElement> CreateForImport(string table, JsonElement definition) =>
-        Put(table, definition, nodes.Status.Number("level") >= Core.Placement.ClusterVersion.V7 ? "?creating=true" : "");
+        Put(table, definition, Version7.HidesUnfinishedTables(nodes.Status.Number("level")) ? "?creating=true" : "");
 
     public Task Activate(string table) =>
         Send(HttpMethod.Post, $"{PathOf(table)}/items?activate=true", """{"items":[]}"""u8.ToArray());

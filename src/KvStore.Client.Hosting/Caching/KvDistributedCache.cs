@@ -5,7 +5,7 @@ using KvStore.Commands.Calls;
 using KvStore.Commands.Expiries;
 using KvStore.Core.Buckets;
 using KvStore.Core.Identity;
-using KvStore.Core.Placement;
+using KvStore.Core.RollingUpgrade;
 using KvStore.Hosting;
 using KvStore.Transport;
 using KvStore.Wire;
@@ -165,7 +165,7 @@ internal sealed class KvDistributedCache(KvClient client, KvStoreCacheOptions se
         BucketKey name, ReadOnlyMemory<byte> header, long milliseconds, CancellationToken cancelled)
     {
         var ring = await client.RequireRing(isFresh: false, cancelled);
-        var command = ring.Level >= ClusterVersion.V7
+        var command = Version7.RenewsConditionally(ring.Level)
             ? RenewIf.Of(name.Key.Memory, header, milliseconds)
             : ObjectCalls.Of("PEXPIRE", name.Key, ArgumentParser.OfInteger(milliseconds), ObjectCalls.Word("GT"));
         return await client.Invoke(name, command, cancelled);

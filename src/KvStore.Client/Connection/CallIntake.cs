@@ -1,7 +1,6 @@
 using KvStore.Client.Requests;
 using KvStore.Core.Calls;
 using KvStore.Core.Placement;
-using KvStore.Wire;
 
 namespace KvStore.Client.Connection;
 
@@ -18,7 +17,7 @@ internal sealed class CallIntake(
     {
         if (runner.Count + _early.Count >= maxInFlight) requester.Answer(BusyResultOf(call));
         else if (!follower.HasRing) Postpone(call, requester);
-        else if (RefusalByVersion(call, follower.Ring) is { } refusal) requester.Answer(refusal);
+        else if (!ClusterVersion.IsServed(follower.Ring.Level)) requester.Answer(RefusalOf(call, follower.Ring));
         else runner.Start(call, requester);
     }
 
@@ -57,15 +56,18 @@ internal sealed class CallIntake(
         _ => BucketResults.Busy(),
     };
 
-    /// <summary>Nodes of earlier releases serve at lower cluster versions, and would ignore a command or an expiry.</summary>
-    private static object? RefusalByVersion(ClientCall call, Ring ring) => call switch
+    /// <summary>The nodes of such a cluster could ignore a part of a request.</summary>
+    private static object RefusalOf(ClientCall call, Ring ring)
     {
-        CommandCall when ring.Level < ClusterVersion.Objects => CommandOutcome.NotYet,
-        StrongCall { Command.ExpiresAt: not 0 } when ring.Level < ClusterVersion.Objects =>
-            new StrongResult { Status = StrongStatus.NotDone, Problem = CommandOutcome.NotYet.Problem },
-        WatchCall when ring.Level < ClusterVersion.V4 => new WatchResult(Refusal: AnnouncementProtocol.Watch.NotYet),
-        _ => null,
-    };
+        var problem = $"The cluster is too old for this client: {ClusterVersion.WhyNotServed(ring)}. Nothing was sent. "
+            + "Upgrade all nodes to release 0.5.0 or later, or use a client of the nodes' release.";
+        return call switch
+        {
+            ReadCall => new ReadResult { Status = ReadStatus.Refused, Problem = problem },
+            WatchCall => new WatchResult(Refusal: problem),
+            _ => NotConnectedYet.ResultOf(call, problem),
+        };
+    }
 
     private void Postpone(ClientCall call, IQuestion requester)
     {

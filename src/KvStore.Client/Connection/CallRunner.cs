@@ -1,7 +1,6 @@
 using Akka.Actor;
 using KvStore.Client.Requests;
 using KvStore.Core.Identity;
-using KvStore.Core.Placement;
 using KvStore.Wire;
 
 namespace KvStore.Client.Connection;
@@ -133,8 +132,8 @@ internal sealed class CallRunner(
             request = put with { SinceFirstAttempt = send.StartBy - pending.Run.FirstSentAt };
         }
         var members = follower.Members;
-        var revocable = new RevocableRequest(request, members.HasDeadlines ? send.StartBy : null);
-        if (members.HasDeadlines || request is ClientProtocol.RunCommand) pending.Run.SetWithdraw(revocable.TryWithdraw);
+        var revocable = new RevocableRequest(request, send.StartBy);
+        pending.Run.SetWithdraw(revocable.TryWithdraw);
         pending.Call.Server?.Value = members.Coordinator(send.Node)?.Address;
         members.Coordinator(send.Node)?.Send(revocable);
         // A watch's wait for a change does not mean that the node is slow.

@@ -22,9 +22,6 @@ internal sealed class CoordinatorRefs
 
     public Ring Ring { get; }
 
-    /// <summary>Whether all members answer pings and enforce the deadlines of attempts.</summary>
-    public bool HasDeadlines => Ring.Level >= ClusterVersion.V4;
-
     /// <summary>Returns a member's coordinator, or null if its address is invalid.</summary>
     public NodeRoute? Coordinator(NodeId node) => _coordinators.GetValueOrDefault(node);
 

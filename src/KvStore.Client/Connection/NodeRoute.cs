@@ -99,8 +99,8 @@ internal sealed class NodeRoute(
     /// <summary>Records that the node has replied.</summary>
     public void OnHeard() => state.OnHeard();
 
-    /// <summary>Sends a ping or, if the node or the route has no pings, requests the ring.</summary>
-    public void Probe(bool hasPings) => Send(hasPings ? new ClientConnectionProtocol.Ping(clock()) : AnyRing);
+    /// <summary>Sends a ping or, if the route has no pings, requests the ring.</summary>
+    public void Probe() => Send(new ClientConnectionProtocol.Ping(clock()));
 
     public void On(Changed change)
     {

@@ -3,7 +3,6 @@ using KvStore.Client.Diagnostics;
 using KvStore.Client.Requests;
 using KvStore.Client.Routing;
 using KvStore.Core.Identity;
-using KvStore.Core.Placement;
 using KvStore.Wire;
 using Microsoft.Extensions.Logging;
 
@@ -45,7 +44,7 @@ internal sealed class NodeWatch(SlowNodes slow, RingFollower follower, ITimerSch
             logger.NodeSlow(node);
             onSlow(node, now);
         }
-        foreach (var node in _probes) follower.Members.Coordinator(node)?.Probe(hasPings: follower.Members.HasDeadlines);
+        foreach (var node in _probes) follower.Members.Coordinator(node)?.Probe();
         _isWatching = false;
         if (!slow.IsIdle) WatchNodes();
     }

@@ -1,8 +1,6 @@
 using KvStore.Client.Requests;
 using KvStore.Client.Routing;
-using KvStore.Core.Coordination;
 using KvStore.Core.Identity;
-using KvStore.Core.Placement;
 using KvStore.Core.StrongCalls;
 
 namespace KvStore.Client.Connection;
@@ -24,7 +22,6 @@ internal sealed class RunPlanner(
         {
             IsRead = call is ReadCall or ListCall or WatchCall or CommandCall { IsRead: true }
                 or StrongCall { Command: RegisterCommand.Get },
-            HasDeadlines = follower.Members.HasDeadlines,
             IsUnrepeatable = call is CommandCall { Invocation.Span: [InvocationFormat.Spanning, ..] },
             RepeatsAreLookups =
                 call is CommandCall command && follower.Ring.Buckets.Find(command.Key.Bucket) is { IsStrong: false },

@@ -30,11 +30,7 @@ internal sealed record ReadCall(BucketKey Key, GetOptions Options, TimeSpan Time
     public bool WantsState { get; init; }
 
     public override ClientProtocol.Get RequestOf(RequestId id, TimeSpan budget, bool isRepeat) =>
-        new(id, Key, budget)
-        {
-            Quorum = Options.Quorum, Monotonic = Options.Monotonic, WantsContext = true, KnowsObjects = true, KnowsStreams = true,
-            KnowsArrays = true,
-        };
+        new(id, Key, budget) { Quorum = Options.Quorum, Monotonic = Options.Monotonic, WantsContext = true };
 }
 
 internal sealed record WriteCall(BucketKey Key, ReadOnlyMemory<byte>? Value, PutOptions Options, TimeSpan Timeout)

@@ -11,10 +11,6 @@ internal sealed record CommandOutcome(WriteStatus Status, string Problem, int At
 {
     public static readonly CommandOutcome Busy = new(WriteStatus.NotDone, WriteResults.Busy().Problem);
 
-    public static readonly CommandOutcome NotYet = new(
-        WriteStatus.NotDone,
-        "This request needs cluster version 3 or higher. Nothing was changed. kv status shows what the cluster is waiting for.");
-
     /// <summary>The command's reply, if it is done.</summary>
     public Reply Answer { get; init; } = Reply.None;
 

@@ -13,8 +13,8 @@ namespace KvStore.Client.Requests;
 /// 3. An attempt after the first is made only if the retry budget allows it, or if it replaces one that was never sent.
 /// 4. A write that was sent and got no reply is never reported as not done.
 /// 5. An attempt that has timed out may still finish the request, because its node may only be slow.
-/// 6. If the nodes enforce deadlines, a write is neither sent again nor finished while an earlier attempt can still start. That
-///    attempt could otherwise overwrite the application's next write.
+/// 6. A write is neither sent again nor finished while an earlier attempt can still start. That attempt could otherwise overwrite
+///    the application's next write.
 /// 7. A write that may have been applied counts as not applied again only when every attempt has been answered, and each one
 ///    that could run was refused.</para>
 /// </summary>
@@ -70,7 +70,7 @@ internal sealed class RequestRun(
     }
 
     /// <summary>Whether invariant 6 applies.</summary>
-    private bool IsExclusive => limits is { HasDeadlines: true, IsRead: false };
+    private bool IsExclusive => !limits.IsRead;
 
     /// <summary>
     /// The attempts that count toward the limit. If diverted ones did, a few connections that open slowly would use it up at

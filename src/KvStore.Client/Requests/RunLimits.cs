@@ -10,9 +10,6 @@ internal readonly record struct RunLimits(TimeSpan Deadline, TimeSpan AttemptTim
     /// <summary>Whether the request changes nothing, so that its attempts may overlap.</summary>
     public bool IsRead { get; init; }
 
-    /// <summary>Whether the nodes enforce the deadlines of attempts, as they do from cluster version 4.</summary>
-    public bool HasDeadlines { get; init; }
-
     /// <summary>
     /// Whether an attempt that is marked as a repeat only looks for the reply to an earlier one, and never runs. That holds for
     /// the commands of buckets that are not strong.

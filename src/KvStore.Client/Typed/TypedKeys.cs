@@ -93,11 +93,6 @@ internal sealed class TypedKeys<T>(KvClient client, BucketName bucket, BucketOpt
     /// <summary>Runs a transaction whose keys are not colocated.</summary>
     public async Task<Reply> RunSpanning(Key first, Invocation transaction, CancellationToken cancelled)
     {
-        if ((await client.RequireRing(isFresh: false, cancelled)).Level < ClusterVersion.V5
-            && (await client.RequireRing(isFresh: true, cancelled)).Level < ClusterVersion.V5)
-            throw new KvException(
-                "A transaction on keys that are not stored together needs cluster version 5. Nothing was changed. "
-                + "Upgrade all nodes, or give the keys the same hash tag, as in {bank}anna and {bank}ben.");
         var outcome = await client.InvokeSpanning(new BucketKey(bucket, first), transaction, cancelled);
         return outcome.Status == WriteStatus.Done
             ? outcome.Answer

@@ -3,7 +3,7 @@ using KvStore.Commands.Transactions;
 using KvStore.Core;
 using KvStore.Core.Identity;
 using KvStore.Core.Objects;
-using KvStore.Core.Placement;
+using KvStore.Core.RollingUpgrade;
 
 namespace KvStore.Commands.Calls;
 
@@ -50,7 +50,7 @@ internal sealed class CollectionRead(Key key, int level, int attempt, Func<IScra
     /// <summary>The members of all pages. They can be read until this instance is disposed.</summary>
     public IEnumerable<Member> Members => _members.From(0);
 
-    private bool HasIds => level >= ClusterVersion.V7;
+    private bool HasIds => Version7.PagesHaveIds(level);
 
     /// <summary>A large page delays the partition's other keys, but a collection that fits into it is read atomically.</summary>
     private int PageMembers => attempt == 1 ? ExportPage.UsualCount : int.MaxValue;

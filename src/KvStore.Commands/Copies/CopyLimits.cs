@@ -22,9 +22,4 @@ internal static class CopyLimits
         $"the command uses too many keys of different partitions (the limit is {BatchLimits.MaxUsedKeys} keys with "
         + $"{KeyLimits.MaxNameBytes} bytes of names, fetched in {UndeclaredKeys.MaxEvaluations} rounds); nothing was changed. "
         + "Use fewer keys at a time.");
-
-    public static readonly Reply.Error TooManyBeforeUpgrade = new(
-        "ERR",
-        $"the command uses more than {BatchLimits.MaxKeys} keys of one partition, which needs cluster version 6; nothing was "
-        + "changed. Finish the upgrade of all nodes, or use fewer keys at a time.");
 }

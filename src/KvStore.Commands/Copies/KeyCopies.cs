@@ -22,9 +22,6 @@ internal sealed class KeyCopies(Func<ReadOnlyMemory<byte>, PartitionId> partitio
     /// <summary>The results of KEYS and SCAN, which outlast the attempt. Null if keys cannot be listed.</summary>
     public KeyListings? Listings { get; init; }
 
-    /// <summary>Whether a leader may run a release that refuses a part of more than <see cref="BatchLimits.MaxKeys"/>.</summary>
-    public bool NeedsSmallParts { get; init; }
-
     public int Count => _copies.Count;
 
     /// <summary>About the memory of its keys, beside their values. That of a few keys is not charged.</summary>
@@ -52,11 +49,7 @@ internal sealed class KeyCopies(Func<ReadOnlyMemory<byte>, PartitionId> partitio
     public Reply.Error? Excess =>
         FetchedBytes > CopyLimits.MaxFetchedBytes ? CopyLimits.TooLarge
         : HasTooManyKeys || Rounds > UndeclaredKeys.MaxEvaluations ? CopyLimits.TooMany
-        : NeedsSmallParts && HasLargePart ? CopyLimits.TooManyBeforeUpgrade
         : Listings?.Excess;
-
-    private bool HasLargePart =>
-        Count > BatchLimits.MaxKeys && _copies.Keys.CountBy(partitionOf).Any(static part => part.Value > BatchLimits.MaxKeys);
 
     private bool HasTooManyKeys => Count > BatchLimits.MaxUsedKeys || _nameBytes > KeyLimits.MaxNameBytes;
 

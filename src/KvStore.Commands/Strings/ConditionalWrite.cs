@@ -1,6 +1,6 @@
 using KvStore.Core.Causality;
 using KvStore.Core.Objects;
-using KvStore.Core.Placement;
+using KvStore.Core.RollingUpgrade;
 
 namespace KvStore.Commands.Strings;
 
@@ -47,8 +47,9 @@ internal sealed class ConditionalWrite(WriteIf write, ReadOnlyMemory<byte>? expe
     public void OnRead(ReadOnlyMemory<byte> context, SiblingSet state, bool hasValue, int level)
     {
         NeedsRead = false;
+        var requiresValue = hasValue && Version7.CanRequireValue(level);
         if (!context.Span.SequenceEqual(expected!.Value.Span)) Outcome = Result.Changed;
-        else Command = Command with { Stamp = ObjectView.StampOf(state), RequiresValue = hasValue && level >= ClusterVersion.V7 };
+        else Command = Command with { Stamp = ObjectView.StampOf(state), RequiresValue = requiresValue };
     }
 
     /// <summary>Handles the leader's reply to <see cref="Command"/>, which is 1 if it wrote.</summary>

@@ -40,19 +40,6 @@ internal sealed record ListMove(ReadOnlyMemory<byte> Source, ReadOnlyMemory<byte
 
     public Invocation PushPart(ReadOnlyMemory<byte> element) => Transaction.Of([], [Push(element)]);
 
-    /// <summary>
-    /// Adds the element's position to the part that pops it; returns null for any other part. Recovery can run the part on a list
-    /// that has changed, and must then remove no other element, not even an equal one.
-    /// </summary>
-    public static Invocation? Pin(Transaction part, Members list)
-    {
-        if (part.Commands.Take(3).Select(step => step.Invocation).ToList()
-            is not [(Condition, [var source, var index, var element]), var pop])
-            return null;
-        var position = list.At(pop.Name == "RPOP" ? list.Count - 1 : 0).Name;
-        return Transaction.Of([], [new Invocation(Condition, [source, index, element, position]), pop]);
-    }
-
     private static ReadOnlyMemory<byte> End(bool isRight) => (isRight ? "RIGHT"u8 : "LEFT"u8).ToArray();
 
     private Invocation Push(ReadOnlyMemory<byte> element) => new(ToRight ? "RPUSH" : "LPUSH", [Destination, element]);

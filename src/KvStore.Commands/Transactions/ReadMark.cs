@@ -1,8 +1,6 @@
 namespace KvStore.Commands.Transactions;
 
-/// <summary>
-/// <c>KV.MARK key</c>: returns the fields of a <see cref="WatchedKey"/>, without the value. Needs cluster version 6.
-/// </summary>
+/// <summary><c>KV.MARK key</c>: returns the fields of a <see cref="WatchedKey"/>, without the value.</summary>
 internal sealed record ReadMark : KeyCommand
 {
     internal const string Name = "KV.MARK";

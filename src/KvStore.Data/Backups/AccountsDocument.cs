@@ -61,13 +61,13 @@ internal sealed record AccountsDocument(AccountsDocument.Entry[] Accounts, Accou
         public Extension? Acl { get; init; }
 
         public static Entry From(Account account) => new(
-            account.Name, account.IsEnabled && !account.NeedsVersion5, account.Rights.Role, [.. account.Rights.Buckets.Patterns],
+            account.Name, account.IsEnabled && !account.IsExtended, account.Rights.Role, [.. account.Rights.Buckets.Patterns],
             [.. account.Rights.Keys.Patterns], [.. account.Rights.Channels.Patterns],
             [.. account.Passwords.Select(Password.From)],
             [.. account.CertificateNames],
             [.. account.AccessKeys.Select(key => new Key(key.Id, key.EncryptedSecret.ToArray(), key.CreatedAt))])
         {
-            Acl = account.NeedsVersion5
+            Acl = account.IsExtended
                 ? new Extension(account.IsEnabled, account.AcceptsAnyPassword, [.. StoredRules.Of(account.Rights)])
                 : null,
         };

@@ -38,7 +38,7 @@ internal sealed record RingDocument(
         [.. ring.Buckets.Definitions.Select(bucket => Bucket.From(bucket, ring.Level))],
         [.. ring.Buckets.Dropped.Select(bucket => new Dropped(bucket.Name, bucket.CreatedAt, bucket.DroppedAt))])
     {
-        MigratingSince = ring.IsMigrating ? ring.StrongEpochs.Migration : null,
+        MigratingSince = ring.StrongEpochs.Migration.IsNone ? null : ring.StrongEpochs.Migration,
         LogsSince = ring.Level >= ClusterVersion.V5 && ring.LogsSince != RingEpoch.None ? ring.LogsSince : null,
         Access = ring.Accounts.IsEmpty ? null : AccountsDocument.Of(ring.Accounts),
         Sites = ring.HasSites ? [.. ring.Sites] : null,

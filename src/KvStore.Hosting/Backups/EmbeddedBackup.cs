@@ -3,7 +3,6 @@ using Akka.Actor;
 using Akka.Configuration;
 using Akka.Event;
 using KvStore.Cli.Restoring;
-using KvStore.Core.Placement;
 using KvStore.Data.Archives;
 using KvStore.Data.Backups;
 using KvStore.Node;
@@ -92,7 +91,6 @@ internal sealed class EmbeddedBackup
     {
         try
         {
-            if (node.Ring.Level < ClusterVersion.V5) throw new BackupException("It needs cluster version 5. Upgrade all nodes.");
             destination.RequireUsable();
             var storage = _openS3?.Invoke(_options.Destination, cancelled);
             using var client = storage as IDisposable;

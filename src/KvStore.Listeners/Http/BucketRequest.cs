@@ -56,7 +56,7 @@ internal static class BucketRequest
         if (placement is null || placement == known.Placement)
             return new BucketChange.Alter(bucket, quorum, ttl.Value)
             {
-                // A form repeats the current values, also while nodes of an earlier release could not read them.
+                // A form repeats the current values.
                 MaxBytes = maxBytes == known.MaxBytes ? null : maxBytes,
                 WhenFull = whenFull == known.WhenFull ? null : whenFull,
                 EvictBy = evictBy,

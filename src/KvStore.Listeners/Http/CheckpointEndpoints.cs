@@ -76,9 +76,10 @@ internal sealed class CheckpointEndpoints
         if (log is not (null or "none" or "once" or "follow"))
             return RingEndpoints.Malformed("log must be none, once or follow. Nothing was changed.");
         var use = Enum.Parse<LogUse>(log ?? "none", ignoreCase: true);
-        // The follower of release 0.4.0 does not state its version, and is recognized by the name that it gives itself.
+
+        // A kv that follows without stating its version is too old, and is refused. Other programs need not state one.
         var isFollowerOfKv = use == LogUse.Follow && holder.StartsWith(FollowOptions.ReaderPrefix, StringComparison.Ordinal);
-        all.RequireReadableBy(maxClusterVersion ?? (isFollowerOfKv ? ClusterVersion.V5 : ClusterVersion.Most));
+        all.RequireReadableBy(maxClusterVersion ?? (isFollowerOfKv ? ClusterVersion.First : ClusterVersion.Most));
         return Results.Json(new { schema = 1, checkpoint = all.Take(holder, onlyForHints, use) }, BackupJson.Options);
     }
 

@@ -56,7 +56,6 @@ internal static class StatusEndpoints
         ring_epoch = node.Ring.Epoch.ToString(),
         level = node.Ring.Level,
         can_do = ClusterVersion.Highest,
-        migrating = node.Ring.IsMigrating,
         membership = node.Ring.IsAutomatic ? "automatic" : "manual",
         waits = MembershipEndpoints.WaitsOf(node),
         sites = node.Ring.HasSites ? SiteEndpoints.Describe(node, safety) : null,

@@ -41,7 +41,6 @@ internal static class StrongCopies
             {
                 dot = string.Create(CultureInfo.InvariantCulture, $"version {copy.Version}"),
                 slot = inspected.Slot,
-                ballot = inspected.Accepted?.ToString(),
                 deleted = copy.Type is null,
                 type = copy.Type is null or ObjectType.Bytes ? null : copy.Type.Value.Name(),
                 cells = copy.Members > 0 ? copy.Members : default(long?),

@@ -5,7 +5,7 @@ using System.Text.Json;
 using KvStore.Core.Accounts;
 using KvStore.Core.Binary;
 using KvStore.Core.Buckets;
-using KvStore.Core.Placement;
+using KvStore.Core.RollingUpgrade;
 using KvStore.DynamoDb.Administration;
 using KvStore.DynamoDb.Protocol;
 using KvStore.Listeners.Keys;
@@ -170,11 +170,9 @@ internal sealed class TableEndpoints(KvNode node, ITableService tables, TableImp
     private Task<IResult> Create(HttpRequest request, string name) => WithBody(request, async json =>
     {
         var (wanted, isDryRun) = (TableDocument.Parse(name, json, protection), Flag(request, "dry_run"));
-        if (!VersionGate.IsOpen(node.Ring)) throw TableFailures.NotServing(node.Ring);
         if (Flag(request, "creating"))
         {
-            // Nodes of release 0.5.0 would serve the table regardless.
-            if (node.Ring.Level < ClusterVersion.V7)
+            if (!Version7.HidesUnfinishedTables(node.Ring.Level))
                 throw TableException.Validation("'creating' needs cluster version 7. Finish the upgrade of all nodes");
             wanted = wanted with { Status = TableStatus.Creating };
         }

@@ -43,11 +43,7 @@ internal sealed class CopyRunner(KeyValueGateway gateway, Func<Ring> ring, Local
         {
             var current = ring();
             var bucket = current.Buckets.Find(name) ?? calls[0].Bucket;
-            var copies = new KeyCopies(key => current.PartitionOf(bucket.TokenOf(Key.Create(key))))
-            {
-                Listings = listings,
-                NeedsSmallParts = current.Level < ClusterVersion.V6,
-            };
+            var copies = new KeyCopies(key => current.PartitionOf(bucket.TokenOf(Key.Create(key)))) { Listings = listings };
             using var attempt = new CopyAttempt(gateway, local, calls, copies, listing);
             if (isWaiting)
             {

@@ -7,10 +7,7 @@ using KvStore.Listeners.Runtime;
 
 namespace KvStore.Listeners.Keys;
 
-/// <summary>
-/// Moves or copies a key to another bucket in one transaction. It never uses the sloppy commit, which could lose or duplicate the
-/// key. Thread-safe.
-/// </summary>
+/// <summary>Moves or copies a key to another bucket in one transaction. Thread-safe.</summary>
 internal sealed class KeyMover(KeyValueGateway gateway)
 {
     /// <summary>The pause after a conflict, which may be with a ring that has not reached all nodes.</summary>

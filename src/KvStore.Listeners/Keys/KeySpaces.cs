@@ -34,15 +34,6 @@ internal sealed class KeySpaces(KeyValueGateway gateway, BucketChanges changes, 
 
     public Ring Ring => ring();
 
-    /// <summary>
-    /// The error to return while the cluster version is too low to serve requests, otherwise null. It is for requests that bypass
-    /// the coordinator, which makes the same check.
-    /// </summary>
-    internal Problem? NotServing => NotServingAt(ring());
-
-    internal static Problem? NotServingAt(Ring current) => VersionGate.IsOpen(current) ? null : new Problem(
-        "TRYAGAIN", $"The node is not ready; nothing was done. {VersionGate.Requirement(current.Level)} See kv status.");
-
     /// <summary>Returns the key spaces of a running node. A null queue selects the thread pool.</summary>
     public static KeySpaces For(KvNode node, ListenerMetrics metrics, IWorkQueue? queue, ListenerRuntime runtime) => new(
         new KeyValueGateway(node.Coordinators.Address, node.Settings, queue, runtime)
@@ -62,7 +53,7 @@ internal sealed class KeySpaces(KeyValueGateway gateway, BucketChanges changes, 
     public Outcome<BucketDefinition> Bucket(BucketName name) =>
         ring().Buckets.Find(name) is { } bucket
             ? bucket
-            : NotServing ?? Problem.Wrong(
+            : Problem.Wrong(
                 $"there is no bucket '{name}'. Nothing was done. Create it (kv bucket create {name}), or use another.");
 
     public Outcome<IKeySpace> Of(BucketName name)

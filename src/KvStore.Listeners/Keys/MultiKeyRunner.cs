@@ -60,7 +60,6 @@ internal sealed class MultiKeyRunner(KeyValueGateway gateway, Func<Ring> ring, K
         if (problem is not null)
         {
             if (problem.Code != CrossSlot) return problem;
-            if (KeySpaces.NotServingAt(ring()) is { } notServing) return notServing;
             if (command is ScatterCommand && !bucket.IsStrong) return problem;
             if (command.KeysIn(invocation).Select(InvalidKey).FirstOrDefault(wrong => wrong is not null) is { } invalid)
                 return invalid;
@@ -153,7 +152,6 @@ internal sealed class MultiKeyRunner(KeyValueGateway gateway, Func<Ring> ring, K
             {
                 if (keys.Undeclared.Elsewhere is { } elsewhere) return elsewhere;
                 if (keys.EffectsOrNull is not { } effects) return reply;
-                if (KeySpaces.NotServingAt(ring()) is { } cannotPublish) return cannotPublish;
                 _publisher.OnAcknowledged(bucket.Name, effects);
                 return reply;
             }

@@ -32,7 +32,7 @@ internal sealed class ScatterRunner(KeyValueGateway gateway, Func<Ring> ring) : 
         // A client that does not read its replies gets no memory, and would hold up the lane.
         ReplyMemory.Current = group[0].Memory?.WaitingAtMost(gateway.Memory.MaxWait, gateway.Time);
         var onlyReads = group.TrueForAll(static call => !CommandTable.Find(call.Invocation.Name)!.IsWrite);
-        if (onlyReads && current.Level >= ClusterVersion.V6 && await TryRead(bucket, group, PartitionOf) is { } read)
+        if (onlyReads && await TryRead(bucket, group, PartitionOf) is { } read)
             return OutcomesOf(group, read);
         var commands = Split([], group.Select(static call => call.Invocation), PartitionOf);
         return OutcomesOf(group, await _acrossPartitions.Run(bucket, commands, CancellationToken.None));

@@ -2,7 +2,7 @@ using KvStore.Client;
 using KvStore.Client.Journals;
 using KvStore.Core.Identity;
 using KvStore.Core.Journals;
-using KvStore.Core.Placement;
+using KvStore.Core.RollingUpgrade;
 using KvStore.Core.SortedRows;
 
 namespace KvStore.Persistence.Storage;
@@ -77,8 +77,6 @@ internal sealed class OpenJournal
     public async Task<long> Claim(Key id, long snapshot = 0)
     {
         var began = Client.Now;
-        if ((await Client.RequireRing(isFresh: false, CancellationToken.None)).Level < ClusterVersion.V5)
-            return await Run(JournalWrite.Claim(id, default));
         for (var claims = 1; ; claims++)
         {
             var head = await HeadFor(id, snapshot);
@@ -181,7 +179,7 @@ internal sealed class OpenJournal
     private async Task<WriterFence?> Fence()
     {
         var ring = await Client.RequireRing(isFresh: false, CancellationToken.None);
-        return ring.Level >= ClusterVersion.V7 ? new WriterFence(Store.Source.Id) : null;
+        return Version7.FencesWriters(ring.Level) ? new WriterFence(Store.Source.Id) : null;
     }
 
     /// <summary>Returns the head that a claim changes. An actor with a purged snapshot would store that state again.</summary>

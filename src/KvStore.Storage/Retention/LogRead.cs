@@ -5,5 +5,5 @@ namespace KvStore.Storage.Retention;
 /// <param name="Through">The read ends with the batch that has this number.</param>
 /// <param name="MaxBytes">It also ends once it has this size.</param>
 /// <param name="ImageOffset">How many bytes the reader has of the image that follows <c>After</c>. Null if it knows neither
-/// images nor skips, like a reader of release 0.4.0.</param>
+/// images nor skips.</param>
 internal readonly record struct LogRead(ulong After, ulong Through, int MaxBytes, long? ImageOffset);

@@ -52,9 +52,8 @@ internal static class OldRings
         ring = RingPlanner.WithMissingMoves(ring);
 
         // Without logs, a change could remove most primaries of a partition. Their new log would block it.
-        return LostMembers.BlocksStrongKeys(ring)
-            ? LogRewinds.Rewind(ring, ring, [.. LostMembers.LogsWithoutMajority(ring)])
-            : ring;
+        var blocked = LostMembers.LogsWithoutMajority(ring).ToList();
+        return blocked.Exists(partition => ring.Rewinds.Of(partition) is null) ? LogRewinds.Rewind(ring, ring, blocked) : ring;
     }
 
     private static Ring Rebuild(Ring ring, RingEpoch epoch, StrongEpochs strongEpochs) =>

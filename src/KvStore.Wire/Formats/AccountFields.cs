@@ -36,7 +36,7 @@ internal static class AccountFields
     {
         writer.Text(account.Name);
         // A release that skips the later fields would grant too much, so it sees a disabled account.
-        writer.Flag(account.IsEnabled && !account.NeedsVersion5);
+        writer.Flag(account.IsEnabled && !account.IsExtended);
         writer.Byte((byte)account.Rights.Role);
         foreach (var set in (PatternSet[])[account.Rights.Buckets, account.Rights.Keys, account.Rights.Channels])
             writer.List(set.Patterns, static (target, pattern) => target.Text(pattern));
@@ -54,7 +54,7 @@ internal static class AccountFields
             target.Bytes(key.EncryptedSecret.Span);
             target.Number((ulong)key.CreatedAt);
         });
-        if (!account.NeedsVersion5) return;
+        if (!account.IsExtended) return;
         writer.Flag(account.IsEnabled);
         writer.Flag(account.AcceptsAnyPassword);
         foreach (var password in account.Passwords) writer.Flag(password.IsOfDigest);

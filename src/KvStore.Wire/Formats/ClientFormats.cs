@@ -7,6 +7,9 @@ namespace KvStore.Wire.Formats;
 /// <summary>Messages of clients and listeners: numbers 6 to 10 and 40 to 49, except 45 and 46, which list keys.</summary>
 internal static class ClientFormats
 {
+    /// <summary>The number of flags with which a get states that its sender reads every type of value.</summary>
+    private const int TypeFlags = 3;
+
     public static readonly MessageFormat[] All =
     [
         new MessageFormat<ClientProtocol.Get>(
@@ -19,18 +22,14 @@ internal static class ClientFormats
                 writer.QuorumOrNone(message.Quorum);
                 writer.Flag(message.Monotonic);
                 writer.Flag(message.WantsContext);
-                writer.Flag(message.KnowsObjects);
-                if (message.KnowsStreams || message.KnowsArrays) writer.Flag(message.KnowsStreams);
-                if (message.KnowsArrays) writer.Flag(true);
+                for (var i = 0; i < TypeFlags; i++) writer.Flag(true);
             },
             static (ref WireReader reader) => new(reader.Request(), reader.Key(), reader.Budget())
             {
                 Quorum = reader.QuorumOrNone(),
                 Monotonic = reader.Flag(),
                 WantsContext = reader.Flag(),
-                KnowsObjects = reader.HasMore && reader.Flag(),
-                KnowsStreams = reader.HasMore && reader.Flag(),
-                KnowsArrays = reader.HasMore && reader.Flag(),
+                IsFromOldClient = !ReadsAllTypes(ref reader),
             }),
         new MessageFormat<ClientProtocol.Put>(
             7,
@@ -169,4 +168,14 @@ internal static class ClientFormats
     }
 
     private static long ReadTime(ref WireReader reader) => reader.HasMore ? (long)reader.Number(long.MaxValue) : 0;
+
+    private static bool ReadsAllTypes(ref WireReader reader)
+    {
+        var set = 0;
+        for (var i = 0; i < TypeFlags && reader.HasMore; i++)
+        {
+            if (reader.Flag()) set++;
+        }
+        return set == TypeFlags;
+    }
 }

@@ -4,10 +4,7 @@ using KvStore.Core.Identity;
 
 namespace KvStore.Wire.Formats;
 
-/// <summary>
-/// Commands routed to their keys, and messages between partition leaders: numbers 90 to 97. Sent only from cluster version
-/// <see cref="Core.Placement.ClusterVersion.Commands"/>.
-/// </summary>
+/// <summary>Commands routed to their keys, and messages between partition leaders: numbers 90 to 97.</summary>
 internal static class CommandFormats
 {
     public static readonly MessageFormat[] All =

@@ -71,7 +71,7 @@ internal static class EntryFormats
         var (epoch, budget, bucket, leader) = (RingEpoch.None, TimeSpan.Zero, BucketName.Default, NodeId.None);
         foreach (var store in message.Entries)
         {
-            var isOverwrite = message.FlagsOverwrites && store.ReadClocks is [var clock] && clock.Equals(store.Set.Context);
+            var isOverwrite = store.ReadClocks is [var clock] && clock.Equals(store.Set.Context);
             if (store is not { FallbackFor: null, Answers.IsEmpty: true, Others.IsEmpty: true, OnlyRemoves: false }
                 || !(store.ReadClocks.IsEmpty || isOverwrite))
             {
@@ -99,7 +99,6 @@ internal static class EntryFormats
     {
         var entries = new StoreReplica[ReadCount(ref reader, MinStore)];
         var (epoch, budget, bucket, leader) = (RingEpoch.None, TimeSpan.Zero, BucketName.Default, NodeId.None);
-        var hasOverwrites = false;
         for (var i = 0; i < entries.Length; i++)
         {
             var flags = reader.Choice(last: Overwrite | NewEpoch | NewBudget | NewBucket | NewLeader);
@@ -117,14 +116,13 @@ internal static class EntryFormats
             var own = reader.CopyOfFields(2);
             var (key, state) = (new BucketKey(bucket, own.BareKey()), own.State());
             var isOverwrite = (flags & Overwrite) != 0;
-            hasOverwrites |= isOverwrite;
             entries[i] = new StoreReplica(epoch, partition, key, state, FallbackFor: null, budget)
             {
                 Term = term,
                 ReadClocks = isOverwrite ? [state.Context] : [],
             };
         }
-        return new StoreKeys(entries) { FlagsOverwrites = hasOverwrites };
+        return new StoreKeys(entries);
     }
 
     private static StoreReplica ReadWholeStore(byte[] bytes)

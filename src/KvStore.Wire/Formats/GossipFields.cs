@@ -76,7 +76,7 @@ internal static class GossipFields
             (long)reader.Number(MaxTime), (long)reader.Number(MaxTime), reader.Flag() ? (long)reader.Number(MaxTime) : null)
         : null;
 
-    /// <summary>Writes nothing for null, so a message without the field has the bytes of earlier releases.</summary>
+    /// <summary>Writes nothing for null.</summary>
     public static void LastSeen(this WireWriter writer, LastSeen? seen)
     {
         if (seen is null)

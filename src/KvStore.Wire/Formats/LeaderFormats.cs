@@ -20,7 +20,7 @@ internal static class LeaderFormats
 
     public static Term Term(this ref WireReader reader) => new(reader.Number(long.MaxValue), reader.Node());
 
-    /// <summary>Reads a trailing field, which is omitted below cluster version 4.</summary>
+    /// <summary>Reads a trailing field.</summary>
     public static Term LaterTerm(this ref WireReader reader) => reader.HasMore ? reader.Term() : default;
 
     private static IEnumerable<MessageFormat> Routing() =>

@@ -4,13 +4,12 @@ using KvStore.Core.Objects;
 using KvStore.Core.PartitionLogs;
 using KvStore.Core.Paxos;
 using KvStore.Core.Placement;
-using KvStore.Core.Registers;
 using KvStore.Core.Rows;
 using KvStore.Core.Strong;
 
 namespace KvStore.Wire.Formats;
 
-/// <summary>The partition logs, and the migration to them: numbers 120 to 127. Kind numbers are never reused.</summary>
+/// <summary>The partition logs: numbers 120 to 123, 126 and 127. Kind numbers are never reused.</summary>
 internal static class LogFormats
 {
     private const int MaxRowKey = 8 * 1024;
@@ -36,7 +35,6 @@ internal static class LogFormats
             },
             static (ref WireReader reader) => new(reader.Enclosed(WireCodec.ReadRoutable), reader.Number())),
         .. Inspection(),
-        .. Migration(),
         new MessageFormat<LogProtocol.FindOldestReservation>(
             126,
             static (writer, message) =>
@@ -100,45 +98,6 @@ internal static class LogFormats
                         reader.Number(), reader.Flag() ? reader.Choice<ObjectType>() : null, reader.Long(), reader.Long(),
                         reader.Number(), reader.Bytes(StrongCopy.MaxStartBytes), reader.Long(), reader.Long())
                     : null)),
-    ];
-
-    private static IEnumerable<MessageFormat> Migration() =>
-    [
-        new MessageFormat<LogProtocol.ExportRegisters>(
-            124,
-            static (writer, message) =>
-            {
-                writer.Epoch(message.Epoch);
-                writer.Partition(message.Partition);
-                writer.Bucket(message.Bucket);
-                writer.Flag(!message.After.IsNone);
-                if (!message.After.IsNone) writer.Bytes(message.After.Span);
-                writer.List([.. message.Keys], static (WireWriter target, Key key) => target.Bytes(key.Span));
-            },
-            static (ref WireReader reader) => new(
-                reader.Epoch(), reader.Partition(), reader.Bucket(), reader.Flag() ? reader.BareKey() : default,
-                reader.List(WireLimits.MaxList, itemSize: 2, static (ref WireReader source) => source.BareKey()))),
-        new MessageFormat<LogProtocol.RegistersExported>(
-            125,
-            static (writer, message) =>
-            {
-                writer.Node(message.Node);
-                writer.List([.. message.Page.Registers], static (WireWriter target, FrozenRegister register) =>
-                {
-                    target.Bytes(register.Key.Span);
-                    target.Ballot(register.Accepted);
-                    target.Value(register.Value);
-                });
-                writer.Flag(message.Page.IsLast);
-                writer.Number(message.Page.VersionFloor);
-            },
-            static (ref WireReader reader) => new(
-                reader.Node(),
-                new RegisterPage(
-                    reader.List(
-                        WireLimits.MaxList, itemSize: 2,
-                        static (ref WireReader source) => new FrozenRegister(source.BareKey(), source.Ballot(), source.Value())),
-                    reader.Flag(), reader.Number()))),
     ];
 
     private static void Step(this WireWriter writer, LogMessage message)

@@ -1,57 +1,13 @@
 using System.Diagnostics;
-using KvStore.Core.Paxos;
 using KvStore.Core.StrongCalls;
 
 namespace KvStore.Wire.Formats;
 
-/// <summary>Messages about strong keys, between nodes and with clients: numbers 50 to 59, and 98 to 101.</summary>
+/// <summary>The requests on strong keys and their replies: numbers 53 and 54.</summary>
 internal static class RegisterFormats
 {
     public static readonly MessageFormat[] All =
     [
-        new MessageFormat<ReplicaProtocol.PrepareRegister>(
-            50,
-            static (writer, message) =>
-            {
-                writer.Epoch(message.Epoch);
-                writer.Partition(message.Partition);
-                writer.Key(message.Key);
-                writer.Ballot(message.Ballot);
-            },
-            static (ref WireReader reader) => new(reader.Epoch(), reader.Partition(), reader.Key(), reader.Ballot())),
-        new MessageFormat<ReplicaProtocol.AcceptRegister>(
-            51,
-            static (writer, message) =>
-            {
-                writer.Epoch(message.Epoch);
-                writer.Partition(message.Partition);
-                writer.Key(message.Key);
-                writer.Ballot(message.Ballot);
-                writer.Value(message.Value);
-                writer.LaterBallot(message.Next);
-            },
-            static (ref WireReader reader) =>
-                new(reader.Epoch(), reader.Partition(), reader.Key(), reader.Ballot(), reader.Value())
-                {
-                    Next = reader.LaterBallot(),
-                }),
-        new MessageFormat<ReplicaProtocol.RegisterAnswered>(
-            52,
-            static (writer, message) =>
-            {
-                writer.Node(message.Node);
-                writer.Key(message.Key);
-                writer.Reply(message.Reply);
-                if (message.Reply is AcceptorReply<RegisterValue>.Accepted accepted)
-                    writer.LaterBallot(accepted.Next);
-            },
-            static (ref WireReader reader) =>
-            {
-                var (node, key, reply) = (reader.Node(), reader.Key(), reader.RegisterReply());
-                if (reply is AcceptorReply<RegisterValue>.Accepted accepted && reader.LaterBallot() is { IsNone: false } next)
-                    reply = accepted with { Next = next };
-                return new(node, key, reply);
-            }),
         new MessageFormat<ClientProtocol.StrongKeyRequest>(
             53,
             static (writer, message) =>
@@ -84,63 +40,7 @@ internal static class RegisterFormats
                 Write(writer, message.Outcome);
             },
             static (ref WireReader reader) => new(reader.Request(), ReadOutcome(ref reader))),
-        new MessageFormat<ReplicaProtocol.ReadRegister>(
-            55,
-            static (writer, message) =>
-            {
-                writer.Epoch(message.Epoch);
-                writer.Partition(message.Partition);
-                writer.Key(message.Key);
-                writer.Ballot(message.Known);
-            },
-            static (ref WireReader reader) => new(reader.Epoch(), reader.Partition(), reader.Key(), reader.Ballot())),
-        new MessageFormat<ReplicaProtocol.ForgetRegister>(
-            98,
-            static (writer, message) =>
-            {
-                writer.Epoch(message.Epoch);
-                writer.Partition(message.Partition);
-                writer.Key(message.Key);
-                writer.Ballot(message.Ballot);
-            },
-            static (ref WireReader reader) => new(reader.Epoch(), reader.Partition(), reader.Key(), reader.Ballot())),
-        new MessageFormat<ReplicaProtocol.RaiseFloor>(
-            99,
-            static (writer, message) =>
-            {
-                writer.Epoch(message.Epoch);
-                writer.Partition(message.Partition);
-                writer.Floor(message.Floor);
-            },
-            static (ref WireReader reader) => new(reader.Epoch(), reader.Partition(), reader.Floor())),
-        new MessageFormat<ReplicaProtocol.DropRegisters>(
-            100,
-            static (writer, message) =>
-            {
-                writer.Epoch(message.Epoch);
-                writer.Partition(message.Partition);
-            },
-            static (ref WireReader reader) => new(reader.Epoch(), reader.Partition())),
-        new MessageFormat<ReplicaProtocol.AcceptorsDone>(
-            101,
-            static (writer, message) =>
-            {
-                writer.Node(message.Node);
-                writer.Partition(message.Partition);
-            },
-            static (ref WireReader reader) => new(reader.Node(), reader.Partition())),
     ];
-
-    /// <summary>Writes a trailing field, which earlier releases do not send.</summary>
-    private static void LaterBallot(this WireWriter writer, Ballot ballot)
-    {
-        writer.Flag(!ballot.IsNone);
-        if (!ballot.IsNone)
-            writer.Ballot(ballot);
-    }
-
-    private static Ballot LaterBallot(this ref WireReader reader) =>
-        reader.HasMore && reader.Flag() ? reader.Ballot() : Ballot.None;
 
     private static void Write(WireWriter writer, RegisterCommand command)
     {
@@ -207,12 +107,12 @@ internal static class RegisterFormats
         {
             case RegisterOutcome.Done done:
                 writer.Byte((byte)OutcomeKind.Done);
-                writer.Value(done.Value);
+                writer.Versioned(done.Value);
                 writer.Number(done.Version);
                 break;
             case RegisterOutcome.Mismatch mismatch:
                 writer.Byte((byte)OutcomeKind.Mismatch);
-                writer.Value(mismatch.Value);
+                writer.Versioned(mismatch.Value);
                 break;
             case RegisterOutcome.NotDone notDone:
                 writer.Byte((byte)OutcomeKind.NotDone);
@@ -227,12 +127,27 @@ internal static class RegisterFormats
 
     private static RegisterOutcome ReadOutcome(ref WireReader reader) => reader.Choice<OutcomeKind>() switch
     {
-        OutcomeKind.Done => new RegisterOutcome.Done(reader.Value(), reader.Number()),
-        OutcomeKind.Mismatch => new RegisterOutcome.Mismatch(reader.Value()),
+        OutcomeKind.Done => new RegisterOutcome.Done(reader.Versioned(), reader.Number()),
+        OutcomeKind.Mismatch => new RegisterOutcome.Mismatch(reader.Versioned()),
         OutcomeKind.NotDone => new RegisterOutcome.NotDone(ReadFailure(ref reader)),
         OutcomeKind.Unknown => new RegisterOutcome.Unknown(ReadFailure(ref reader)),
         _ => throw new UnreachableException(),
     };
+
+    /// <summary>The last field is an empty list, which clients expect.</summary>
+    private static void Versioned(this WireWriter writer, VersionedData value)
+    {
+        writer.Data(value.Data);
+        writer.Number(value.Version);
+        writer.Count(0);
+    }
+
+    private static VersionedData Versioned(this ref WireReader reader)
+    {
+        var value = new VersionedData(reader.Data(), reader.Number());
+        _ = reader.Count(0);
+        return value;
+    }
 
     private static RegisterFailure ReadFailure(ref WireReader reader) =>
         reader.Choice<RegisterFailure>();

@@ -4,7 +4,7 @@ using KvStore.Core.Leaders;
 
 namespace KvStore.Wire.Formats;
 
-/// <summary>Encodes remembered command replies. These are trailing fields, which earlier releases do not send.</summary>
+/// <summary>Encodes remembered command replies. These are trailing fields.</summary>
 internal static class ReplyFields
 {
     /// <summary>The minimum size in bytes: a session, a sequence number and a length.</summary>

@@ -1,7 +1,6 @@
 using System.Collections.Immutable;
 using System.Diagnostics;
 using KvStore.Core.Accounts;
-using KvStore.Core.Buckets;
 using KvStore.Core.Identity;
 using KvStore.Core.Placement;
 
@@ -15,7 +14,7 @@ namespace KvStore.Wire.Formats;
 /// Primaries are varint indexes into the member list: a ring of 256 partitions and 10 nodes takes about 1 KB.
 /// <para>The same bytes are stored on disk. Every release must be able to parse as far as the cluster version, to report that it
 /// does not support it. So existing fields keep their positions and values, and new attributes of members, partitions or buckets
-/// follow the cluster version as separate lists. The first cluster version is not written.</para>
+/// follow the cluster version as separate lists. A ring of an earlier release ends after fewer fields.</para>
 /// </summary>
 internal static class RingFields
 {
@@ -53,17 +52,11 @@ internal static class RingFields
             writer.Byte((byte)ring.Phases[i]);
         writer.List(ring.Removed, static (target, node) => target.Node(node));
         writer.Catalogue(ring.Buckets);
-        if (ring.Level == ClusterVersion.First)
-            return;
         writer.Count(ring.Level);
         writer.Placements(ring.Buckets);
-        if (ring.Level < ClusterVersion.V4)
-            return;
         writer.Epoch(ring.StrongEpochs.FirstBucket);
         writer.Epoch(ring.StrongEpochs.Migration);
         writer.Accounts(accounts);
-        if (ring.Level < ClusterVersion.V5)
-            return;
         writer.Limits(accounts.Limits);
         writer.Rewinds(ring.Rewinds);
         writer.PartitionEpochs(ring, ring.EpochOf);
@@ -72,8 +65,6 @@ internal static class RingFields
         writer.Flag(ring.ChosenSites is not null);
         if (ring.ChosenSites is { } sites)
             writer.List(sites, static (target, site) => target.Text(site));
-        if (ring.Level < ClusterVersion.V6)
-            return;
         writer.SplitBrainProtections(ring.Buckets);
         writer.EvictionOrders(ring.Buckets);
         writer.Identity(ring);
@@ -120,27 +111,39 @@ internal static class RingFields
         var removed = reader.List(WireLimits.MaxText, NodeId.Size, static (ref WireReader source) => source.Node());
         var buckets = reader.Catalogue();
         var clusterVersion = reader.HasMore ? reader.Count(ClusterVersion.Most) : ClusterVersion.First;
-        if (clusterVersion > ClusterVersion.First)
+        if (reader.HasMore)
             buckets = reader.Placements(buckets);
-        var strongEpochs = clusterVersion < ClusterVersion.V4 ? default : new StrongEpochs(reader.Epoch(), reader.Epoch());
-        var accounts = clusterVersion < ClusterVersion.V4 ? AccountCatalogue.Empty : reader.Accounts();
+        var strongEpochs = default(StrongEpochs);
+        var accounts = AccountCatalogue.Empty;
+        if (reader.HasMore)
+        {
+            strongEpochs = new StrongEpochs(reader.Epoch(), reader.Epoch());
+            accounts = reader.Accounts();
+        }
         ImmutableArray<RingEpoch> partitionEpochs = [];
-        if (clusterVersion >= ClusterVersion.V5)
+        var membership = MembershipMode.Unset;
+        ImmutableArray<string>? sites = null;
+        if (reader.HasMore)
         {
             accounts = accounts.With(reader.Limits());
             strongEpochs = strongEpochs with { Rewinds = reader.Rewinds() };
             partitionEpochs = reader.PartitionEpochs(partitions, epoch);
-        }
-        var membership = clusterVersion >= ClusterVersion.V5 ? reader.Choice<MembershipMode>() : default;
-        if (clusterVersion >= ClusterVersion.V5)
+            membership = reader.Choice<MembershipMode>();
             buckets = reader.SizeLimits(buckets);
-        ImmutableArray<string>? sites = clusterVersion >= ClusterVersion.V5 && reader.Flag()
-            ? reader.List(SiteRules.MaxSites, 1, static (ref WireReader source) => source.Text())
-            : null;
-        if (clusterVersion >= ClusterVersion.V6)
+            if (reader.Flag())
+                sites = reader.List(SiteRules.MaxSites, 1, static (ref WireReader source) => source.Text());
+        }
+        ImmutableArray<ulong>? identity = null;
+        var restored = RingEpoch.None;
+        ImmutableArray<BucketName> paused = [];
+
+        // A truncated ring of a served version must fail here, and not pass for one without these fields.
+        if (reader.HasMore || ClusterVersion.IsServed(clusterVersion))
+        {
             buckets = reader.EvictionOrders(reader.SplitBrainProtections(buckets));
-        var (identity, restored) = clusterVersion >= ClusterVersion.V6 ? reader.Identity() : default;
-        var paused = clusterVersion >= ClusterVersion.V6 ? reader.BucketNames() : [];
+            (identity, restored) = reader.Identity();
+            paused = reader.BucketNames();
+        }
         try
         {
             var ring = new Ring(cluster, epoch, replicas, members, owners, next, phases, removed, buckets)

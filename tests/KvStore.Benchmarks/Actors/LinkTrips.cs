@@ -68,7 +68,7 @@ internal static class LinkTrips
         var address = RemoteSystem.AddressOf(system)
             .WithPort(int.Parse(endpoint.Split(':')[1], System.Globalization.CultureInfo.InvariantCulture));
         var self = new PeerIdentity(
-            new ClusterId(1, 1), new NodeId(1, own), DataSet: own, Start: 1, Process: own, ClusterVersion.First, Features: 0);
+            new ClusterId(1, 1), new NodeId(1, own), DataSet: own, Start: 1, Process: own, ClusterVersion.Highest, Features: 0);
         var peer = new PeerAddress(new NodeId(1, other), address);
         return system.ActorOf(PeerLinkActor.Props(
             self, peer, new LinkOptions(), new LinkDispatcher { Replicas = replicas }, new LinkCounters(),

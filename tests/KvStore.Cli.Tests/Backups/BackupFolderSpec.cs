@@ -133,7 +133,7 @@ public sealed class BackupFolderSpec
     {
         using var cluster = new DiskCluster(2);
         var name = BucketName.Create("carts");
-        var ring = RingSteps.Raise(cluster.Ring, _ => ClusterVersion.Highest);
+        var ring = cluster.Ring.Next();
         var quorum = Quorum.Create(3, 1, 3, pr: 1, pw: 2, dw: 3, sloppy: false);
         var create = new BucketChange.Create(name, BucketPolicy.LastWriterWins, quorum, TimeSpan.FromSeconds(1.5))
         {

@@ -16,7 +16,7 @@ public sealed class CopyCoverageSpec
             new ClusterId(1, 1), nodes.Select(node => RingMember.Of(node, $"{node}:1")), Ring.MinPartitions, 3,
             BucketCatalogue.New(Quorum.Create(3, 1, 3)));
         var create = new BucketChange.Create(BucketName.Create("locks"), BucketPolicy.Strong, Quorum.OfMajorities(1, false));
-        Assert.Null(RingSteps.ChangeBucket(RingSteps.Raise(first, _ => ClusterVersion.V5)!, create, out var ring));
+        Assert.Null(RingSteps.ChangeBucket(first.Next(), create, out var ring));
         Assert.All(Of(copies: 2), bucket => Assert.Equal((0, 0), (bucket.Missing.Count, bucket.Unsure.Count)));
         Assert.All(Of(copies: 1), bucket => Assert.Equal(Ring.MinPartitions, bucket.Unsure.Count));
 
@@ -53,7 +53,9 @@ public sealed class CopyCoverageSpec
                 var primaries = ring.PreferenceList(partition, n).Primaries;
                 var confirming = groups.Where(group => group.Count >= w && primaries.Count(group.Contains) >= (sloppy ? pw : w));
                 Assert.Equal(!copied.Overlaps(primaries), coverage.Missing.Contains(partition));
-                Assert.Equal(copied.Overlaps(primaries) && !confirming.All(copied.Overlaps), coverage.Unsure.Contains(partition));
+                var hasMostOfLog = ring.PreferenceList(partition, 3).Primaries.Count(copied.Contains) >= 2;
+                var isSure = confirming.All(copied.Overlaps) && hasMostOfLog;
+                Assert.Equal(copied.Overlaps(primaries) && !isSure, coverage.Unsure.Contains(partition));
             }
         }
     }

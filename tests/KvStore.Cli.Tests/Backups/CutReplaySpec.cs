@@ -10,7 +10,7 @@ using KvStore.Data.Archives;
 using KvStore.Data.Backups;
 using KvStore.Storage;
 using KvStore.Storage.Vfs;
-using KvStore.Wire;
+using KvStore.Upgrade.Rings;
 
 namespace KvStore.Cli.Backups;
 
@@ -31,7 +31,7 @@ public sealed class CutReplaySpec : IAsyncLifetime, IDisposable
             node.Data.Marks.UseClock(_cluster.Time.GetUtcNow);
             node.Data.Marks.Begin();
         }
-        Decide(RingSteps.Raise(_cluster.Ring, _ => ClusterVersion.V5)!, _cluster.Nodes);
+        Decide(_cluster.Ring.Next(), _cluster.Nodes);
         var source = new LocalSource(
             () => [.. _cluster.Nodes.Where(node => !node.IsAway).Select(node => node.Id)],
             id => Task.FromResult(_cluster.Nodes.First(node => node.Id == id).Checkpoints), _ => RealFileSystem.Instance);
@@ -183,9 +183,12 @@ public sealed class CutReplaySpec : IAsyncLifetime, IDisposable
     {
         Tick();
         _cluster.Ring = ring;
-        byte[] key = [.. DataKeys.Journal(), 1, 0, 4, .. "ring"u8, .. new byte[7], (byte)ring.Epoch.Number];
-        byte[] record = [1, .. new byte[14], 4, .. "ring"u8, .. WireCodec.EncodeRing(ring)];
-        foreach (var node in nodes) node.Data.Store.Put(key, record);
+        foreach (var node in nodes)
+        {
+            var batch = new WriteBatch();
+            StoredRings.Append(node.Data.Store, ring, batch);
+            node.Data.Store.Write(batch).ThrowIfRefused();
+        }
     }
 
     private Task<SavedCluster> Replay(DateTimeOffset time, MemoryFileSystem? scratch = null) => CutReplay.Run(

@@ -9,7 +9,7 @@ using KvStore.Data.Archives;
 using KvStore.Data.Backups;
 using KvStore.Storage;
 using KvStore.Storage.Vfs;
-using KvStore.Wire;
+using KvStore.Upgrade.Rings;
 using Microsoft.Extensions.Time.Testing;
 
 namespace KvStore.Cli.Backups;
@@ -135,9 +135,12 @@ internal sealed class FollowedCluster : IDisposable
     public void Decide(Ring ring, IEnumerable<Machine> informed)
     {
         Ring = ring;
-        byte[] key = [.. DataKeys.Journal(), 1, 0, 4, .. "ring"u8, .. new byte[7], (byte)ring.Epoch.Number];
-        byte[] record = [1, .. new byte[14], 4, .. "ring"u8, .. WireCodec.EncodeRing(ring)];
-        foreach (var node in informed) node.Data.Store.Put(key, record);
+        foreach (var node in informed)
+        {
+            var batch = new WriteBatch();
+            StoredRings.Append(node.Data.Store, ring, batch);
+            node.Data.Store.Write(batch).ThrowIfRefused();
+        }
     }
 
     /// <summary>Returns each node's value at a time, or null if the catalog does not offer that time.</summary>

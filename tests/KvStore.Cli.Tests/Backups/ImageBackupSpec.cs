@@ -1,9 +1,7 @@
 using KvStore.Cli.Restoring;
 using KvStore.Core.Identity;
-using KvStore.Core.Placement;
 using KvStore.Data;
 using KvStore.Data.Archives;
-using KvStore.Data.Backups;
 using KvStore.Data.Tests;
 using KvStore.Node.Restoring;
 using KvStore.Storage;
@@ -209,7 +207,7 @@ public sealed class ImageBackupSpec : IDisposable
         _cluster = new FollowedCluster(isObjectStorage ? _objects : null);
         _cluster.Options = _cluster.Options with { MinLogBytes = minLogBytes ?? _cluster.Options.MinLogBytes };
         _cluster.Restart();
-        _cluster.Decide(RingSteps.Raise(_cluster.Ring, _ => ClusterVersion.V6)!, _cluster.Nodes);
+        _cluster.Decide(_cluster.Ring.Next(), _cluster.Nodes);
         _source.Put(Receiver.Data.Store, "local", "old");
         await _cluster.Round("base", rounds: 2);
     }

@@ -30,7 +30,7 @@ public sealed class PhysicalPlanSpec : IAsyncLifetime, IDisposable
 
     public async Task InitializeAsync()
     {
-        _cluster.Decide(RingSteps.Raise(_cluster.Ring, _ => ClusterVersion.V5)!, _cluster.Nodes);
+        _cluster.Decide(_cluster.Ring.Next(), _cluster.Nodes);
         await _cluster.Round("base", rounds: 2);
     }
 

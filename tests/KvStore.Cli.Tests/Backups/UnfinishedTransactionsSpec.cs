@@ -30,7 +30,7 @@ public sealed class UnfinishedTransactionsSpec : IDisposable
     public UnfinishedTransactionsSpec()
     {
         var create = new BucketChange.Create(Locks, BucketPolicy.Strong, Quorum.OfMajorities(3, sloppy: false));
-        Assert.Null(RingSteps.ChangeBucket(RingSteps.Raise(_cluster.Ring, _ => ClusterVersion.V5)!, create, out var ring));
+        Assert.Null(RingSteps.ChangeBucket(_cluster.Ring.Next(), create, out var ring));
         _cluster.Ring = ring!;
         A.Data.Store.Put(DataKeys.Meta(Partition), ReplicaMetaCodec.Write(ReplicaMeta.New with { Tenure = OfA, LeaseEnd = 99 }));
     }
@@ -153,7 +153,7 @@ public sealed class UnfinishedTransactionsSpec : IDisposable
     private void Accept(DiskCluster.Node node, PartitionId partition, params RowWrite[] writes)
     {
         var (keys, ballot) = (new LogKeys(partition), Ballot.None with { Round = 1, Node = node.Id });
-        var state = new LogState(_cluster.Ring.LogsSince!.Value) { Promised = ballot, Accepted = ballot };
+        var state = new LogState(_cluster.Ring.LogsSince) { Promised = ballot, Accepted = ballot };
         node.Data.Store.Put(keys.State, state.Encode().Span);
         node.Data.Store.Put(keys.Batch(1), LogBatch.Of(writes, default).Encoded.Span);
     }

@@ -96,6 +96,12 @@ public sealed class FieldExpirySpec
 
         Reply Run(Invocation invocation) => _keys.Run(invocation, at);
 
+        ExportPage MembersAfter(ReadOnlyMemory<byte>? after)
+        {
+            var page = MemberPage.Read(Run(MemberPage.Ask(Key.Of("h"), 70, after)))!;
+            return new ExportPage(page.Type, page.ExpiresAt, Value: default, page.Members, page.Next);
+        }
+
         string[] Texts(params string[] command) =>
             [.. ObjectCalls.Leaves(Run(TestKeys.Read(command))).Select(ObjectCalls.Bytes).Select(Text)];
     }
@@ -106,12 +112,6 @@ public sealed class FieldExpirySpec
         {
             foreach (var member in page.Members) yield return Text(member.Name);
         }
-    }
-
-    private ExportPage MembersAfter(ReadOnlyMemory<byte>? after)
-    {
-        var page = MemberPage.Read(Run(MemberPage.Ask(Key.Of("h"), 70, after)))!;
-        return new ExportPage(page.Type, page.ExpiresAt, Value: default, page.Members, page.Next);
     }
 
     private static string Text(ReadOnlyMemory<byte> bytes) => System.Text.Encoding.Latin1.GetString(bytes.Span);

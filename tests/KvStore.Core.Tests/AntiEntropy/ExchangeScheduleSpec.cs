@@ -1,4 +1,5 @@
 using KvStore.Core.AntiEntropy;
+using KvStore.Core.Identity;
 using static KvStore.Core.Tests.Nodes;
 
 namespace KvStore.Core.Tests.AntiEntropy;

@@ -127,7 +127,7 @@ public sealed class BucketCatalogueSpec
         Change(new BucketChange.Create(Users, BucketPolicy.Siblings, Majorities));
         var gone = _ring.Buckets.GoneSince(served)!;
         Assert.True(gone.AllButThese);
-        Assert.Equal((BucketName[])[BucketName.Default, old], gone.Names);
+        Assert.Equal((BucketName[])[BucketName.Default, old], gone.Names.Except(Databases.Names));
     }
 
     [Fact]

@@ -11,15 +11,12 @@ public sealed class DatabasesSpec
 {
     private static readonly BucketName Third = Databases.NameOf(3), Fourth = Databases.NameOf(4);
     private static readonly Quorum Strict = Quorum.OfMajorities(3, sloppy: false);
-    private static readonly Ring Before = RingSteps.Raise(Rings.Of(3, 64), _ => ClusterVersion.Commands)!;
-    private static readonly Ring Risen = RingSteps.Raise(Before, _ => ClusterVersion.Objects)!;
+    private static readonly Ring First = Rings.Of(3, 64);
 
     [Fact]
-    public void Databases_come_with_the_cluster_version_and_follow_the_default_bucket_unless_they_were_created()
+    public void Databases_follow_the_default_bucket_unless_they_were_created()
     {
-        Assert.Null(Before.Buckets.Find(Third));
-        var ring = RingSteps.Raise(
-            After(Before, new BucketChange.Create(Fourth, BucketPolicy.Strong, Strict)), _ => ClusterVersion.Objects)!;
+        var ring = After(First, new BucketChange.Create(Fourth, BucketPolicy.Strong, Strict), DatabaseSet.All);
         ring = After(ring, new BucketChange.Alter(BucketName.Default, Strict, TimeSpan.FromHours(1)));
         Assert.Equal(ring.Buckets.Find(BucketName.Default)! with { Name = Third }, ring.Buckets.Find(Third));
         Assert.True(ring.Buckets.Find(Fourth) is { IsStrong: true, DefaultTtl: null });
@@ -30,16 +27,16 @@ public sealed class DatabasesSpec
     public void A_database_that_may_have_keys_accepts_only_settings_that_keep_them_readable()
     {
         var strong = new BucketChange.Create(Third, BucketPolicy.Strong, Strict);
-        Assert.Equal(BucketProblem.Exists, RingSteps.ChangeBucket(Risen, strong, out _)?.Problem);
-        Assert.Equal([Third], After(Risen, strong, DatabaseSet.All).Buckets.GoneSince(Risen.Epoch)!.Names.ToArray());
-        Assert.True(After(Risen, strong with { Policy = BucketPolicy.Siblings }).Buckets.Admits(Third, Risen.Epoch));
+        Assert.Equal(BucketProblem.Exists, RingSteps.ChangeBucket(First, strong, out _)?.Problem);
+        Assert.Equal([Third], After(First, strong, DatabaseSet.All).Buckets.GoneSince(First.Epoch)!.Names.ToArray());
+        Assert.True(After(First, strong with { Policy = BucketPolicy.Siblings }).Buckets.Admits(Third, First.Epoch));
     }
 
     [Fact]
     public void Emptying_all_takes_one_epoch_and_creates_no_bucket()
     {
-        var ring = After(Risen, new BucketChange.Empty(BucketName.Default) { WithDatabases = true });
-        Assert.True(ring.Buckets.GoneSince(Risen.Epoch) is { AllButThese: true, Names: [] });
+        var ring = After(First, new BucketChange.Empty(BucketName.Default) { WithDatabases = true });
+        Assert.True(ring.Buckets.GoneSince(First.Epoch) is { AllButThese: true, Names: [] });
         Assert.Single(ring.Buckets.Definitions);
     }
 
@@ -51,7 +48,7 @@ public sealed class DatabasesSpec
     [InlineData(2)]
     public void However_long_a_replica_was_down_it_deletes_exactly_what_was_emptied(int seed)
     {
-        var (random, ring) = (new Random(seed), Risen);
+        var (random, ring) = (new Random(seed), First);
         var (emptied, epochs) =
             (Databases.Names.Append(BucketName.Default).ToDictionary(name => name, _ => RingEpoch.None), new List<RingEpoch>());
         var forgotten = 0;

@@ -88,7 +88,7 @@ public sealed class SizeControlSpec
     public void A_limit_survives_other_changes_and_is_never_inherited()
     {
         var alter = new BucketChange.Alter(BucketName.Default, Quorum.OfMajorities(3), null);
-        var buckets = BucketCatalogue.New(3).At(clusterVersion: 5);
+        var buckets = BucketCatalogue.New(3);
         BucketChange[] changes =
         [
             alter with { MaxBytes = Limit, WhenFull = WhenFull.Evict }, alter, new BucketChange.Empty(BucketName.Default),

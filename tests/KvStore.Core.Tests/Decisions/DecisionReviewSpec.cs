@@ -30,11 +30,10 @@ public sealed class DecisionReviewSpec
     }
 
     [Fact]
-    public void There_is_no_review_without_a_majority_of_each_partition_or_with_an_absent_member_below_version_6()
+    public void There_is_no_review_without_a_majority_of_each_partition()
     {
         Assert.Null(DecisionReview.Begin(Three, node => node == Rings.Node(1), [], _firstInAbsence));
         Assert.Null(DecisionReview.Begin(Rings.Of(2).Next(level: ClusterVersion.V6), IsPresent, [], _firstInAbsence));
-        Assert.Null(DecisionReview.Begin(Rings.Of(3).Next(level: ClusterVersion.V5), IsPresent, [], _firstInAbsence));
     }
 
     [Fact]

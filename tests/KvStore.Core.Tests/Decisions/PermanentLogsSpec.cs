@@ -12,31 +12,25 @@ public sealed class PermanentLogsSpec
     private static readonly BucketName Locks = BucketName.Create("locks");
 
     [Fact]
-    public void Version_5_voids_the_logs_of_dropped_buckets_and_then_keeps_its_own()
+    public void The_logs_outlast_the_strong_buckets()
     {
-        var strong = Create(At(ClusterVersion.V4, Rings.Of(3)));
-        Assert.Equal(strong.LogsSince, At(ClusterVersion.V5, strong).LogsSince);
-        Assert.Null(Drop(strong).LogsSince);
-        var raised = At(ClusterVersion.V5, Drop(strong));
-        Assert.All((Ring[])[raised, Create(raised), Drop(Create(raised))], ring => Assert.Equal(raised.Epoch, ring.LogsSince));
+        var first = Rings.Of(3);
+
+        Assert.All((Ring[])[Create(first), Drop(Create(first))], ring => Assert.Equal(first.LogsSince, ring.LogsSince));
     }
 
     [Theory]
     [InlineData(5, 3, 1, false)]
     [InlineData(5, 3, 2, true)]
     [InlineData(3, 2, 1, true)]
-    public void A_removal_rewinds_logs_without_a_majority_and_is_no_riskier_for_it(int nodes, int copies, int lost, bool rewinds)
+    public void A_removal_rewinds_the_logs_without_a_majority(int nodes, int copies, int lost, bool rewinds)
     {
-        var (before, now) = (PlanAt(ClusterVersion.V4), PlanAt(ClusterVersion.V5));
-        Assert.Equal((before.IsAtRisk, rewinds), (now.IsAtRisk, now.Next.Rewinds.Count > 0));
-        Assert.False(LostMembers.BlocksStrongKeys(now.Next));
+        RingChange[] removals = [.. Lost(lost).Select(node => new RingChange.Remove(node))];
 
-        RingPlan PlanAt(int version)
-        {
-            RingChange[] removals = [.. Lost(lost).Select(node => new RingChange.Remove(node))];
-            Assert.Null(RingPlanner.Plan(At(version, Rings.Of(nodes, replicas: copies)), removals, null, out var plan));
-            return plan!;
-        }
+        Assert.Null(RingPlanner.Plan(Rings.Of(nodes, replicas: copies), removals, null, out var plan));
+
+        Assert.Equal(rewinds, plan!.Next.Rewinds.Count > 0);
+        Assert.All(LostMembers.LogsWithoutMajority(plan.Next), partition => Assert.NotNull(plan.Next.Rewinds.Of(partition)));
     }
 
     [Theory]
@@ -44,11 +38,9 @@ public sealed class PermanentLogsSpec
     [InlineData(3, 2, true)]
     [InlineData(5, 3, true)]
     public void A_recovery_rewinds_the_logs_by_itself_if_decisions_may_be_lost(int nodes, int lost, bool rewinds) => Assert.Equal(
-        rewinds, DisasterRecovery.After(At(ClusterVersion.V5, Rings.Of(nodes)), Lost(lost), false).Rewinds.Count > 0);
+        rewinds, DisasterRecovery.After(Rings.Of(nodes), Lost(lost), false).Rewinds.Count > 0);
 
     private static HashSet<NodeId> Lost(int count) => [.. Enumerable.Range(1, count).Select(Rings.Node)];
-
-    private static Ring At(int version, Ring ring) => RingSteps.Raise(ring, _ => version)!;
 
     private static Ring Create(Ring ring) =>
         Change(ring, new BucketChange.Create(Locks, BucketPolicy.Strong, Quorum.OfMajorities(3, sloppy: false)));

@@ -103,12 +103,10 @@ public sealed class IncarnationClosingSpec
     }
 
     [Fact]
-    public void Nothing_is_asked_during_a_ring_change_or_below_version_6()
+    public void Nothing_is_asked_during_a_ring_change()
     {
         Assert.Null(RingPlanner.Plan(_ring, [new RingChange.Remove(Fallback)], null, out var plan));
         _ring = plan!.Next;
-        Pass();
-        _ring = Rings.Of(5).Next(level: ClusterVersion.V5);
         Pass();
         Assert.Empty(_effects);
     }

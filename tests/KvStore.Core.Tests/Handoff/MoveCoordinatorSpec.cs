@@ -45,6 +45,19 @@ public sealed class MoveCoordinatorSpec
     }
 
     [Fact]
+    public void New_primaries_are_not_read_until_the_log_has_moved()
+    {
+        var (director, _) = Begin();
+        var ring = Decide(director, Proposed());
+
+        Answer(director, ring.Epoch, movesLogs: false);
+        director.OnTick(_ => true, _effects);
+
+        Assert.Contains(_effects, effect => effect is MoveEffect.AskStrongMove);
+        Assert.Empty(_effects.OfType<MoveEffect.Propose>());
+    }
+
+    [Fact]
     public void A_bucket_created_in_the_middle_of_a_move_takes_the_epoch_and_the_move_goes_on()
     {
         var (director, ring) = Begin();
@@ -150,7 +163,9 @@ public sealed class MoveCoordinatorSpec
     }
 
     /// <summary>Completes every request immediately, including the requests that follow from it.</summary>
-    private void Answer(MoveCoordinator director, RingEpoch epoch, NodeId except = default, Func<NodeId, bool>? isLive = null)
+    private void Answer(
+        MoveCoordinator director, RingEpoch epoch, NodeId except = default, Func<NodeId, bool>? isLive = null,
+        bool movesLogs = true)
     {
         isLive ??= _ => true;
         for (var i = 0; i < _effects.Count; i++)
@@ -159,7 +174,7 @@ public sealed class MoveCoordinatorSpec
                 director.OnFenced(fence.Primary, fence.Partition, epoch, isLive, _effects);
             else if (_effects[i] is MoveEffect.AskFill fill)
                 director.OnFilled(fill.Fill.Receiver, fill.Partition, fill.Epoch, isLive, _effects);
-            else if (_effects[i] is MoveEffect.AskStrongMove strongMove)
+            else if (_effects[i] is MoveEffect.AskStrongMove strongMove && movesLogs)
                 director.OnStrongDataMoved(strongMove.Primary, strongMove.Partition, strongMove.Epoch, isLive, _effects);
             if (i > 100_000)
                 Assert.Fail("the director asks for ever");

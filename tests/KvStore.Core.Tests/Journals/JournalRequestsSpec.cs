@@ -60,15 +60,6 @@ public sealed class JournalRequestsSpec
     }
 
     [Fact]
-    public void A_head_has_no_generation_at_cluster_version_4()
-    {
-        var rows = new JournalRows(ClusterVersion.V4);
-        rows.Write(new JournalWrite(Id, new(1, 1), 1, 1, []));
-        rows.Write(JournalWrite.Claim(Id, new(2, 7)));
-        Assert.Equal([1, 0, 2, 7, 1], HeadIn(rows));
-    }
-
-    [Fact]
     public void A_claim_of_an_unknown_id_stores_nothing_and_only_one_first_write_wins()
     {
         Assert.Equal((AppendOutcome.Done, 0), _rows.Write(JournalWrite.Claim(Id, new(1, 1))));

@@ -1,5 +1,4 @@
 using KvStore.Core.Buckets;
-using KvStore.Core.Calls;
 using KvStore.Core.Counting;
 using KvStore.Core.Identity;
 using KvStore.Core.Journals;
@@ -20,7 +19,7 @@ public sealed class JournalTotalsSpec
     private static readonly byte[] FullPart = new byte[SnapshotHeader.PartBytes];
     private static readonly int[] Slices = [3, 42, 127];
 
-    private readonly StrongRows _rows = new() { Ring = RingAt(ClusterVersion.V4) };
+    private readonly StrongRows _rows = new() { Ring = RingOfOne() };
     private readonly RowTally _tally = new(extension: null);
     private long _writes;
 
@@ -32,7 +31,6 @@ public sealed class JournalTotalsSpec
     {
         var random = new Random(seed);
         for (var i = 0; i < 80; i++) Change(random);
-        Upgrade();
         Assert.Null(Asked().IfComplete());
         Assert.Equal(_tally.Total, Loaded());
 
@@ -53,20 +51,17 @@ public sealed class JournalTotalsSpec
     }
 
     [Fact]
-    public void No_totals_are_stored_below_cluster_version_5()
+    public void The_totals_of_a_journal_are_unknown_until_it_has_been_counted()
     {
         Append(SliceOf(3), Key.Of("a"), bytes: 1);
-        Assert.Null(_tally.UncountedIn(_rows.Ring));
-        Assert.Equal(LogResult.NotDone(CommandFailure.StaleRing), _rows.Run(new CountJournal(Bucket)));
+
         Assert.False(_rows.Disk.TryGet(_rows.Bucket.JournalTotals, out _));
         Assert.Equal(RowCounts.Unknown, _tally.Total);
-        Assert.Equal(RowCounts.Unknown, CountStrongKeys.ReadReply(Ask(new CountStrongKeys(Bucket))).Rows);
     }
 
     [Fact]
     public void Removing_many_large_snapshots_reads_a_page_of_them_at_a_time()
     {
-        Upgrade();
         Ask(new CountJournal(Bucket));
         var (slice, id) = (SliceOf(3), Key.Of("a"));
         for (var number = 0; number <= new LogOptions().BatchReadBytes / FullPart.Length; number++)
@@ -77,18 +72,13 @@ public sealed class JournalTotalsSpec
         Assert.Equal(default, Asked());
     }
 
-    private static Ring RingAt(int version) => new(
+    private static Ring RingOfOne() => new(
         Rings.Cluster, RingEpoch.First, replicas: 3, [.. Rings.Members(1)], LogWorld.OwnersOf([Rings.Node(1)]),
-        buckets: new([BucketDefinition.Default(3), LogWorld.Bucket with { Placement = KeyPlacement.Together }], []))
-    {
-        Level = version,
-    };
+        buckets: new([BucketDefinition.Default(3), LogWorld.Bucket with { Placement = KeyPlacement.Together }], []));
 
     private static BucketKey SliceOf(int number) => new(Bucket, JournalKeys.Slice(number));
 
     private UniqueId NextId() => new(1, (ulong)++_writes);
-
-    private void Upgrade() => _rows.Ring = RingAt(ClusterVersion.V5);
 
     private void Change(Random random)
     {

@@ -11,7 +11,7 @@ using KvStore.Core.Objects;
 using KvStore.Core.Placement;
 using KvStore.Core.Replication;
 using KvStore.Core.Tests.Replication;
-using KvStore.Core.Transactions;
+using KvStore.Core.Tests.Transactions;
 using static KvStore.Core.Tests.Nodes;
 using static KvStore.Core.Tests.Replication.ReplicaInTerm;
 
@@ -103,9 +103,9 @@ public sealed class ConditionalChangeSpec
         });
         if (reason == "reserved")
         {
-            var held = new Reservation(new RequestId(2, 1), BucketName.Default, default, Key.Of("d"), [KeyOf(0).Key], default);
-            var record = Sibling.OfValue(Dot(B, 1), Reservation.ContentOf([held]).Bytes);
-            Store(replica, TransactionKeys.ReservationOf(KeyOf(0)), SiblingSet.Empty.Update(VersionVector.Empty, record));
+            var other = new PartReplica(B);
+            other.Run(TestPart.PrepareOn(KeyOf(0)));
+            replica.Replica.Reserved.Load([.. other.Keys.Select(key => (key, other.StateOf(key)))]);
         }
         if (reason == "large object")
         {

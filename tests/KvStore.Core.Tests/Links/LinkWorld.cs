@@ -26,7 +26,7 @@ internal sealed class LinkWorld
     public LinkOptions Options { get; }
 
     /// <summary>The cluster version of the ring on both nodes.</summary>
-    public int Level { get; set; } = ClusterVersion.First;
+    public int Level { get; set; } = ClusterVersion.Highest;
 
     public Side Left { get; }
 
@@ -112,7 +112,7 @@ internal sealed class LinkWorld
         public bool HasHungUp { get; set; }
 
         /// <summary>The highest cluster version that this side's release supports.</summary>
-        public int Highest { get; set; } = ClusterVersion.First;
+        public int Highest { get; set; } = ClusterVersion.Highest;
 
         /// <summary>Whether this side's process was rejected permanently.</summary>
         public bool IsTurnedAway { get; private set; }

@@ -1,5 +1,6 @@
 using KvStore.Core.Identity;
 using KvStore.Core.Links;
+using KvStore.Core.Placement;
 
 namespace KvStore.Core.Tests.Links;
 
@@ -293,19 +294,48 @@ public sealed class PeerLinkSpec
     }
 
     [Fact]
+    public void A_node_of_an_earlier_release_is_told_what_to_do()
+    {
+        var world = Started();
+        world.Right.Highest = ClusterVersion.Lowest - 1;
+        world.Right.Start();
+        world.RunFor(3 * Second);
+
+        Assert.False(world.Right.Link.IsOpen);
+        Assert.Contains(world.Right.Notices, notice => notice.Contains("start it with the release", StringComparison.Ordinal));
+    }
+
+    [Fact]
+    public void A_refused_process_learns_the_reason_and_its_successor_is_welcome()
+    {
+        var world = Started();
+        world.Left.Do((link, _, effects) => link.RefusePeer("its ring is too old", effects));
+        world.Right.Ask(1, Budget);
+        world.RunFor(3 * Second);
+
+        Assert.False(world.Left.Link.IsOpen || world.Right.Link.IsOpen);
+        Assert.Empty(world.Left.Heard);
+        Assert.Contains(world.Right.Notices, notice => notice.Contains("its ring is too old", StringComparison.Ordinal));
+
+        world.Right.Start();
+        world.RunFor(3 * Second);
+        Assert.True(world.Left.Link.IsOpen && world.Right.Link.IsOpen);
+    }
+
+    [Fact]
     public void A_node_that_does_not_support_the_cluster_version_is_rejected_until_it_is_upgraded()
     {
         var world = Started();
-        world.Left.Highest = world.Level = 2;
+        world.Left.Highest = world.Level = ClusterVersion.Highest + 1;
         world.Right.Start();
         world.RunFor(3 * Second);
         world.Left.Ask(1, Budget); // reveals that the previous process is gone
         world.RunFor(3 * Second);
         Assert.Empty(world.Right.Heard);
         Assert.False(world.Left.Link.IsOpen || world.Right.Link.IsOpen);
-        Assert.Contains(world.Right.Notices, notice => notice.Contains("the cluster version is 2", StringComparison.Ordinal));
+        Assert.Contains(world.Right.Notices, notice => notice.Contains($"version is {world.Level}", StringComparison.Ordinal));
         Assert.False(world.Right.IsTurnedAway);
-        world.Right.Highest = 2;
+        world.Right.Highest = world.Level;
         world.Right.Start();
         world.RunFor(3 * Second);
         Assert.True(world.Left.Link.IsOpen && world.Right.Link.IsOpen);

@@ -7,14 +7,14 @@ namespace KvStore.Core.Tests.Links;
 /// <summary>Tests a later start of a peer that appears while the link to the earlier one is open.</summary>
 public sealed class RivalProcessSpec
 {
-    private static readonly PeerIdentity Self = new(new ClusterId(1, 1), new NodeId(9, 1), 1, 1, 10, ClusterVersion.First, 0);
+    private static readonly PeerIdentity Self = new(new ClusterId(1, 1), new NodeId(9, 1), 1, 1, 10, ClusterVersion.Highest, 0);
     private static readonly PeerIdentity Old = Self with { Node = new NodeId(9, 2), DataSet = 2, Process = 20 };
     private static readonly PeerIdentity Later = Old with { Start = 2, Process = 21 };
 
     private readonly PeerLink<long> _link = new(Self, Old.Node, new LinkOptions());
     private readonly List<LinkEffect<long>> _effects = [];
 
-    public RivalProcessSpec() => _link.OnWelcome(Old, ClusterVersion.First, TimeSpan.Zero, _effects);
+    public RivalProcessSpec() => _link.OnWelcome(Old, ClusterVersion.Highest, TimeSpan.Zero, _effects);
 
     [Fact]
     public void A_clone_is_rejected_for_good_and_does_not_displace_the_running_process()
@@ -47,7 +47,7 @@ public sealed class RivalProcessSpec
         Assert.True(Greet(Later));
     }
 
-    private bool Greet(PeerIdentity process) => _link.OnHello(process, ClusterVersion.First, TimeSpan.Zero, _effects);
+    private bool Greet(PeerIdentity process) => _link.OnHello(process, ClusterVersion.Highest, TimeSpan.Zero, _effects);
 
     private ulong SendBatch()
     {

@@ -11,24 +11,7 @@ namespace KvStore.Core.Tests.Membership;
 /// <summary>Tests single objections. <see cref="MembershipPolicySpec"/> tests the decisions that combine them.</summary>
 public sealed class MembershipGuardsSpec
 {
-    private static readonly Ring Four = Rings.Of(4, 64).Next(level: ClusterVersion.V5);
-
-    [Fact]
-    public void No_node_leaves_while_strong_keys_are_being_migrated()
-    {
-        var migrating = Four.Next(strongEpochs: Four.StrongEpochs with { Migration = Four.Epoch });
-        var plan = Leave() with { Base = migrating };
-
-        Assert.Equal("the cluster is being upgraded.", MembershipGuards.ForbidsLeaving(plan, Nodes.AllReachable));
-    }
-
-    [Fact]
-    public void No_node_leaves_while_the_cluster_version_is_too_low_to_serve_requests()
-    {
-        var plan = Leave() with { Base = Four.Next(level: ClusterVersion.Lowest - 1) };
-
-        Assert.Equal("the cluster is being upgraded.", MembershipGuards.ForbidsLeaving(plan, Nodes.AllReachable));
-    }
+    private static readonly Ring Four = Rings.Of(4, 64).Next();
 
     [Fact]
     public void A_node_leaves_only_while_all_members_are_reachable()
@@ -53,7 +36,7 @@ public sealed class MembershipGuardsSpec
     [Fact]
     public void A_plan_lacks_a_joining_node_that_has_stopped_repeating_its_request()
     {
-        var join = new RingChange.Join(Rings.Member(5)) { Level = ClusterVersion.V5 };
+        var join = new RingChange.Join(Rings.Member(5));
         var requests = new JoinRequests();
         requests.OnRequest(join.Node);
         for (var tick = 0; tick < 40; tick++) requests.OnTick([join]);
@@ -73,7 +56,7 @@ public sealed class MembershipGuardsSpec
     {
         var weak = new BucketChange.Create(BucketName.Create("weak"), BucketPolicy.Siblings, Quorum.Create(3, 3, 1));
         Assert.Null(RingSteps.ChangeBucket(Four, weak, out var ring));
-        var joining = PlanOf(ring!, new RingChange.Join(Rings.Member(5)) { Level = ClusterVersion.V5 }).Next;
+        var joining = PlanOf(ring!, new RingChange.Join(Rings.Member(5))).Next;
 
         Assert.NotNull(MembershipGuards.HasWeakWrites(joining, lost: [Rings.Node(1)]));
         Assert.Null(MembershipGuards.HasWeakWrites(joining, lost: [Rings.Node(5)]));
@@ -120,15 +103,13 @@ public sealed class MembershipGuardsSpec
         Assert.Equal($"node {down.Short()} is unreachable too. Start it.", MembershipGuards.LacksSources(facts, Leave()));
     }
 
-    [Theory]
-    [InlineData(ClusterVersion.V5, null)]
-    [InlineData(ClusterVersion.V6, "it has not reported its free space.")]
-    public void An_applicant_must_report_its_free_space_once_every_seed_relays_the_report(int version, string? objection)
+    [Fact]
+    public void An_applicant_must_report_its_free_space()
     {
-        var facts = FactsOf(Four.Next(level: version, membership: MembershipMode.Automatic), _ => new NodeDescription());
+        var facts = FactsOf(Four.Next(membership: MembershipMode.Automatic), _ => new NodeDescription());
         var applicant = new Applicant(new RingChange.Join(Rings.Member(5)), Replaces: "", TimeSpan.Zero);
 
-        Assert.Equal(objection, MembershipGuards.LacksSpace(facts, applicant, partitions: 1));
+        Assert.Equal("it has not reported its free space.", MembershipGuards.LacksSpace(facts, applicant, partitions: 1));
     }
 
     private static MembershipFacts FactsOf(Ring ring, Func<NodeId, NodeDescription?> descriptionOf) =>

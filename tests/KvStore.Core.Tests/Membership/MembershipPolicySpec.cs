@@ -151,15 +151,6 @@ public sealed class MembershipPolicySpec
     }
 
     [Fact]
-    public void A_disk_report_is_not_required_while_an_older_seed_may_drop_it()
-    {
-        Apply(9);
-        var applicant = _applicants[0];
-        _applicants[0] = applicant with { Join = applicant.Join with { Level = ClusterVersion.V6 }, Disk = null };
-        Assert.Equal(Id(9), Commit().Node);
-    }
-
-    [Fact]
     public void A_joiner_whose_disk_is_too_small_does_not_hold_up_the_others()
     {
         Apply(8, freeBytes: 1);
@@ -247,13 +238,13 @@ public sealed class MembershipPolicySpec
     private static Ring RingOf(int nodes, Func<RingMember, RingMember>? change = null) => RingPlanner.Create(
             new ClusterId(1, 1),
             Enumerable.Range(1, nodes).Select(node => RingMember.Of(Id(node), $"n{node}:1")).Select(change ?? (same => same)), 64)
-        .Next(level: ClusterVersion.V5, membership: MembershipMode.Automatic);
+        .Next(membership: MembershipMode.Automatic);
 
     private void Down(int node, double minutes) => _down[Id(node)] = TimeSpan.FromMinutes(minutes);
 
     private void Apply(int node, string? address = null, string rack = "", string replaces = "", long freeBytes = 100)
     {
-        var join = new RingChange.Join(RingMember.Of(Id(node), address ?? $"n{node}:1", rack)) { Level = ClusterVersion.V5 };
+        var join = new RingChange.Join(RingMember.Of(Id(node), address ?? $"n{node}:1", rack));
         _applicants.Add(new Applicant(join, replaces, Waited: TimeSpan.FromSeconds(2)) { Disk = new DiskUse(0, freeBytes) });
     }
 

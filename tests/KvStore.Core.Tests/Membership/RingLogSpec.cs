@@ -183,6 +183,21 @@ public sealed class RingLogSpec
     }
 
     [Fact]
+    public void A_ring_below_the_lowest_cluster_version_is_reported_and_neither_adopted_nor_voted_for()
+    {
+        var ring = Rings.Of(3, 64);
+        var log = Log(1, ring);
+        var old = ring.Next(level: ClusterVersion.Lowest - 1);
+        var ballot = new BallotSource(Rings.Node(2), 1).Next(old.Epoch, Ballot.None);
+
+        log.OnMessage(Rings.Node(2), new RingLogMessage.Accept(ring.Cluster, ballot, old), 0, _effects);
+        log.OnMessage(Rings.Node(2), new RingLogMessage.Learned(old), 0, _effects);
+
+        Assert.Equal([new RingLogEffect.OldRingSeen(Rings.Node(2), old)], _effects.Distinct());
+        Assert.Same(ring, log.Current);
+    }
+
+    [Fact]
     public void A_node_does_not_complete_a_proposal_of_a_cluster_version_that_it_cannot_read()
     {
         var ring = Rings.Of(1, 64);

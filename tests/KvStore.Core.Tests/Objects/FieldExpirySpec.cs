@@ -24,7 +24,6 @@ public sealed class FieldExpirySpec
         Assert.Equal(Later / 1000, DueKey.Of(Nodes.SomeKey, a.State)?.Second);
         Assert.Equal(Later, CountedKey.Of(Nodes.SomeKey.Key, a.State, ConflictPolicy.Siblings).ExpiresAt);
         Assert.Equal((0, false, true), (a.Content.ExpiresAt, a.State.IsDeadAt(Later - 1), a.State.IsDeadAt(Later)));
-        Assert.True(ObjectView.PlainAt(a.State, Later) is { Siblings: [{ IsTombstone: true }] });
 
         primaries.Wall = Later;
         Assert.Null(primaries.Heal());
@@ -68,10 +67,10 @@ public sealed class FieldExpirySpec
     });
 
     [Fact]
-    public void A_hash_without_expiries_returns_to_the_format_of_earlier_releases() => InBothForms((_, a, _) =>
+    public void A_hash_without_expiries_returns_to_the_short_format() => InBothForms((_, a, _) =>
     {
-        Assert.True(a.Run(HSet("x", "1"), HExpireAt(Soon, "x")).IsExtended);
-        Assert.False(a.Run(HExpireAt(0, "x")).IsExtended);
+        Assert.True(a.Run(HSet("x", "1"), HExpireAt(Soon, "x")).Cells.IsExtended);
+        Assert.False(a.Run(HExpireAt(0, "x")).Cells.IsExtended);
     });
 
     [Theory]

@@ -1,5 +1,4 @@
 using KvStore.Core.PartitionLogs;
-using KvStore.Core.Placement;
 
 namespace KvStore.Core.Tests.PartitionLogs;
 
@@ -9,12 +8,11 @@ public sealed class ImageCopySpec : LogScenario
     private const int MinImageBytes = 1000;
 
     [Theory]
-    [InlineData(ClusterVersion.V6, MinImageBytes, 1)]
-    [InlineData(ClusterVersion.V6, MinImageBytes - 1, 0)]
-    [InlineData(ClusterVersion.V5, MinImageBytes, 0)]
-    public void Large_rows_are_copied_as_an_image_from_cluster_version_6(int level, int rowBytes, int images)
+    [InlineData(MinImageBytes, 1)]
+    [InlineData(MinImageBytes - 1, 0)]
+    public void Large_rows_are_copied_as_an_image(int rowBytes, int images)
     {
-        LeaveBehind(level: level);
+        LeaveBehind();
         World.RowBytes = rowBytes;
 
         C.Start();
@@ -94,10 +92,10 @@ public sealed class ImageCopySpec : LogScenario
         }
     }
 
-    private void LeaveBehind(int seed = 1, int level = ClusterVersion.V6)
+    private void LeaveBehind(int seed = 1)
     {
         var options = new LogOptions { MaxRetainedBytes = 500, PageBytes = 200, MinImageBytes = MinImageBytes };
-        World = new LogWorld(seed, options: options, level: level) { RowBytes = MinImageBytes };
+        World = new LogWorld(seed, options: options) { RowBytes = MinImageBytes };
         Settle(A, 2, times: 10);
         C.Crash();
         Settle(A, 2, times: 30);

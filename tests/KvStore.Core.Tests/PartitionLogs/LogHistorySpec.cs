@@ -95,8 +95,8 @@ public sealed class LogHistorySpec
     private static (LogWorld World, int Calls) Run(
         int seed, bool sharesSteps = false, bool damages = false, bool hasSites = false, bool hasImages = false)
     {
-        var level = hasImages ? ClusterVersion.V6 : damages ? ClusterVersion.V5 : ClusterVersion.V4;
-        var world = new LogWorld(seed, level: level, hasSites: hasSites) { IsLossy = true, SharesSteps = sharesSteps };
+        var options = hasImages ? LogWorld.LowLimits with { MinImageBytes = 0 } : null;
+        var world = new LogWorld(seed, options: options, hasSites: hasSites) { IsLossy = true, SharesSteps = sharesSteps };
         var (history, mover) = (new List<RegisterCall>(), new LogMover(world));
         var clients = Enumerable.Range(1, 4).Select(session => new LogClient(world, (ulong)session, history)).ToList();
         // Some logs begin during a move.

@@ -147,7 +147,7 @@ internal sealed class LogNode(LogWorld world, NodeId id)
             Perform(Log);
             Log = null;
         }
-        if (Log is null && view.List.IsPrimary(id)) Open(new LogState(Ring.LogsSince!.Value), open: null);
+        if (Log is null && view.List.IsPrimary(id)) Open(new LogState(Ring.LogsSince), open: null);
         if (Log is not { } log) return false;
         onEvent(log, view);
         if (world.SharesSteps && world.Random.Next(2) == 0) Later(world.Delay(LongestPass), log, static (_, _) => { });

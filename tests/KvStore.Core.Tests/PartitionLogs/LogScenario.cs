@@ -1,7 +1,6 @@
 using KvStore.Core.Calls;
 using KvStore.Core.Identity;
 using KvStore.Core.PartitionLogs;
-using KvStore.Core.Placement;
 
 namespace KvStore.Core.Tests.PartitionLogs;
 
@@ -19,7 +18,7 @@ public abstract class LogScenario
     private protected LogNode C => World.Members[2];
 
     private protected static LogWorld WorldOf(int primaries, int seed = 1) =>
-        new(seed, primaries, new LogOptions { MaxRetainedBytes = 8000, PageBytes = 200 }, ClusterVersion.V5);
+        new(seed, primaries, new LogOptions { MaxRetainedBytes = 8000, PageBytes = 200 });
 
     private protected LogResult? TryAdd(LogNode node, long amount) =>
         World.Call(node, new Transfer(amount), new CallIdentity(new RequestId(1, ++_sequence), Settled: _sequence - 1));

@@ -25,6 +25,13 @@ internal sealed class LogWorld
             Placement = KeyPlacement.Tag,
         };
 
+    /// <summary>With these options, a member copies pages and never an image.</summary>
+    public static readonly LogOptions LowLimits = new()
+    {
+        MaxRetainedBytes = 2000, FetchBytes = 1500, PageBytes = 200, VerifyInterval = TimeSpan.FromSeconds(20),
+        MinImageBytes = long.MaxValue,
+    };
+
     private readonly PriorityQueue<Action, (TimeSpan, long)> _events = new();
     private readonly Dictionary<ulong, string> _rowsAt = [];
 
@@ -36,18 +43,12 @@ internal sealed class LogWorld
     /// <param name="seed">The seed of all choices.</param>
     /// <param name="primaries">The number of nodes that own the partition at first.</param>
     /// <param name="options">Replaces the low limits.</param>
-    /// <param name="level">The cluster version.</param>
     /// <param name="hasSites">Whether the nodes alternate between two sites.</param>
-    public LogWorld(
-        int seed, int primaries = 3, LogOptions? options = null, int level = ClusterVersion.V4, bool hasSites = false)
+    public LogWorld(int seed, int primaries = 3, LogOptions? options = null, bool hasSites = false)
     {
         Random = new Random(seed);
-        Options = options ?? new LogOptions
-        {
-            MaxRetainedBytes = 2000, FetchBytes = 1500, PageBytes = 200, VerifyInterval = TimeSpan.FromSeconds(20),
-            MinImageBytes = 0,
-        };
-        Ring = RingOf(Enumerable.Range(1, primaries).Select(Rings.Node), level);
+        Options = options ?? LowLimits;
+        Ring = RingOf(Enumerable.Range(1, primaries).Select(Rings.Node));
         if (hasSites)
             Ring = Ring.With(Ring.Epoch, [.. Rings.Members(5, racks: 2).OrderBy(member => member.Id)], Ring.Owners)
                 .WithSites("r1", "r0");
@@ -103,7 +104,7 @@ internal sealed class LogWorld
     public static ImmutableArray<NodeId> OwnersOf(IEnumerable<NodeId> nodes) =>
         nodes.ToArray() is var all ? [.. Enumerable.Range(0, Ring.MinPartitions).Select(i => all[i % all.Length])] : [];
 
-    public static Ring RingOf(IEnumerable<NodeId> primaries, int level = ClusterVersion.V4) => new(
+    public static Ring RingOf(IEnumerable<NodeId> primaries, int level = ClusterVersion.Highest) => new(
         Rings.Cluster, RingEpoch.First, replicas: 3, [.. Rings.Members(5).OrderBy(member => member.Id)], OwnersOf(primaries),
         buckets: new BucketCatalogue([BucketDefinition.Default(3), Bucket], []))
     {

@@ -65,7 +65,7 @@ internal sealed class ScriptedLog
     public static LogPosition PositionOf(ulong slot) => new(slot, slot * (ulong)EmptyBatch.Encoded.Length);
 
     /// <summary>Returns the state of a member that has applied empty batches.</summary>
-    public static LogState StateAt(ulong slot) => new(FirstRing.LogsSince!.Value)
+    public static LogState StateAt(ulong slot) => new(FirstRing.LogsSince)
     {
         Applied = PositionOf(slot),
         Previous = PositionOf(Math.Max(slot, 1) - 1),

@@ -12,12 +12,10 @@ public sealed class BucketRenewalSpec
     private static readonly BucketChange Change = new BucketChange.Empty(BucketName.Default) { Policy = BucketPolicy.Strong };
 
     [Fact]
-    public void An_empty_bucket_changes_only_from_version_6_and_while_no_member_is_absent()
+    public void An_empty_bucket_changes_only_while_no_member_is_absent()
     {
-        Assert.Null(BucketRenewal.ProblemOf(Before, absent: []));
-        Assert.Contains("needs all nodes", BucketRenewal.ProblemOf(Before, [Rings.Node(2)]), StringComparison.Ordinal);
-        var older = Rings.Of(3).Next(level: ClusterVersion.V5);
-        Assert.Contains("needs cluster version 6", BucketRenewal.ProblemOf(older, absent: []), StringComparison.Ordinal);
+        Assert.Null(BucketRenewal.ProblemOf(absent: []));
+        Assert.Contains("needs all nodes", BucketRenewal.ProblemOf([Rings.Node(2)]), StringComparison.Ordinal);
     }
 
     [Fact]

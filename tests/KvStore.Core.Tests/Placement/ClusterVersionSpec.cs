@@ -8,11 +8,7 @@ namespace KvStore.Core.Tests.Placement;
 
 public sealed class ClusterVersionSpec
 {
-    private const int Later = ClusterVersion.First + 1;
-
-    [Fact]
-    public void A_new_ring_is_at_the_first_cluster_version_whatever_its_founders_support() =>
-        Assert.Equal(ClusterVersion.First, Rings.Of(3, 64).Level);
+    private const int Later = ClusterVersion.Highest + 1;
 
     [Fact]
     public void The_cluster_version_rises_to_the_lowest_that_members_support_and_nothing_else_changes()
@@ -28,36 +24,13 @@ public sealed class ClusterVersionSpec
     public void The_cluster_version_stays_while_one_member_supports_no_higher_one_or_has_not_reported()
     {
         var ring = Rings.Of(3, 64);
-        Assert.Null(RingSteps.Raise(ring, node => node == Rings.Node(2) ? ClusterVersion.First : Later));
+        Assert.Null(RingSteps.Raise(ring, node => node == Rings.Node(2) ? ClusterVersion.Highest : Later));
         Assert.Null(RingSteps.Raise(ring, node => node == Rings.Node(2) ? 0 : Later));
-        Assert.Null(RingSteps.Raise(Moving(ring), _ => Later));
     }
 
     [Fact]
-    public void While_partitions_move_the_cluster_version_stays_below_the_one_that_freezes_registers()
-    {
-        var moving = Moving(Rings.Of(3, 64));
-        var raised = RingSteps.Raise(moving, _ => ClusterVersion.Highest)!;
-        Assert.False(VersionGate.IsOpen(raised));
-        Assert.Equal(ClusterVersion.Objects, raised.Level);
-        Assert.Equal(moving.NextOwners.AsEnumerable(), raised.NextOwners);
-        Assert.Equal(moving.Phases.AsEnumerable(), raised.Phases);
-        Assert.Null(RingSteps.Raise(raised, _ => ClusterVersion.Highest));
-        Assert.Null(RingSteps.Raise(moving, node => node == Rings.Node(4) ? 0 : ClusterVersion.Highest));
-    }
-
-    [Fact]
-    public void An_old_ring_waits_for_a_lost_member_and_then_only_for_its_removal()
-    {
-        var (ring, lost) = (Rings.Of(4, 64), Rings.Node(2));
-        int HighestOf(Core.Identity.NodeId node) => node == lost ? 0 : ClusterVersion.Highest;
-        Assert.Null(RingSteps.Raise(ring, HighestOf));
-        Assert.Contains($"reachable: {lost}.", VersionGate.WhyClosed(ring, HighestOf), StringComparison.Ordinal);
-
-        Assert.Null(RingPlanner.Plan(ring, [new RingChange.Remove(lost)], null, out var plan));
-        Assert.Contains("ring change has ended", VersionGate.WhyClosed(plan!.Next, HighestOf), StringComparison.Ordinal);
-        Assert.Equal(ClusterVersion.Objects, RingSteps.Raise(plan.Next, HighestOf)!.Level);
-    }
+    public void The_cluster_version_stays_while_partitions_move() =>
+        Assert.Null(RingSteps.Raise(Moving(Rings.Of(3, 64)), _ => Later));
 
     [Fact]
     public void The_cluster_version_never_falls_whatever_becomes_of_the_ring()

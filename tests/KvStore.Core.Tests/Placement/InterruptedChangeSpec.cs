@@ -63,30 +63,16 @@ public sealed class InterruptedChangeSpec
     }
 
     [Fact]
-    public void Two_of_five_nodes_can_be_removed_but_not_while_strong_keys_depend_on_them()
+    public void Two_of_five_nodes_can_be_removed_at_a_risk()
     {
         RingChange[] removals = [new RingChange.Remove(Rings.Node(1)), new RingChange.Remove(Rings.Node(2))];
-        Assert.Equal(RingRefusal.StrongKeysLost, RingPlanner.Plan(WithStrongBucket(Of(5)), removals, null, out _));
 
-        Assert.Null(RingPlanner.Plan(Of(5), removals, null, out var plan));
+        Assert.Null(RingPlanner.Plan(WithStrongBucket(Of(5)), removals, null, out var plan));
         var model = new MovingRing(plan!.Next);
         model.Run(int.MaxValue);
 
         Assert.True(plan.IsAtRisk);
         Assert.Equal((false, 3), (model.Ring.IsChanging, model.Ring.Members.Length));
-    }
-
-    [Fact]
-    public void A_strong_bucket_that_blocks_a_change_is_named_as_the_cause_and_can_be_dropped()
-    {
-        Assert.Null(RingPlanner.Plan(
-            Of(5), [new RingChange.Remove(Rings.Node(1)), new RingChange.Remove(Rings.Node(2))], null, out var plan));
-        var blocked = WithStrongBucket(plan!.Next);
-        Assert.Contains("kv bucket drop", StalledChange.Advice(blocked, _ => true), StringComparison.Ordinal);
-
-        Assert.Null(RingSteps.ChangeBucket(blocked, new BucketChange.Drop(Locks), out var dropped));
-
-        Assert.Null(StalledChange.Advice(dropped!, _ => true));
     }
 
     [Fact]
@@ -106,14 +92,9 @@ public sealed class InterruptedChangeSpec
         Assert.Empty(staged.Changes);
     }
 
-    [Theory]
-    [InlineData(ClusterVersion.Objects, "kv recover --lost")]
-    [InlineData(ClusterVersion.V4, "kv remove")]
-    public void A_lost_member_does_not_vote_from_cluster_version_4_on(int version, string command)
-    {
-        var ring = Begin("replace", 3, version);
-        Assert.Contains(command, StalledChange.Advice(ring, node => node != Rings.Node(4)), StringComparison.Ordinal);
-    }
+    [Fact]
+    public void A_lost_member_does_not_vote() => Assert.Contains(
+        "kv remove", StalledChange.Advice(Begin("replace", 3), node => node != Rings.Node(4)), StringComparison.Ordinal);
 
     [Theory]
     [InlineData("join", 9, 0)]
@@ -153,7 +134,7 @@ public sealed class InterruptedChangeSpec
         var model = new MovingRing(Begin(kind, nodes));
         model.Run(kind == "leave" ? 1 : 6);
         var recovered = DisasterRecovery.Recover(model.Ring, lost.Select(Rings.Node).ToHashSet());
-        Assert.Equal(keeps, DisasterRecovery.KeepsStrongKeys(model.Ring, recovered, copies: 3));
+        Assert.Equal(keeps, DisasterRecovery.KeepsStrongKeys(model.Ring, recovered));
     }
 
     [Fact]
@@ -168,21 +149,20 @@ public sealed class InterruptedChangeSpec
         Assert.Equal(new RecoveryRisk(Gone: 0, Doubtful: Ring.MinPartitions), DisasterRecovery.RiskOf(model.Ring, lost));
     }
 
-    private static Ring Of(int nodes, int version = ClusterVersion.V4, int racks = 0) =>
-        RingSteps.Raise(Rings.Of(nodes, Ring.MinPartitions, racks: racks), _ => version)!;
+    private static Ring Of(int nodes, int racks = 0) => Rings.Of(nodes, Ring.MinPartitions, racks: racks);
 
-    private static Ring Begin(string kind, int nodes, int version = ClusterVersion.V4, int racks = 0)
+    private static Ring Begin(string kind, int nodes, int racks = 0)
     {
-        RingChange Join(int number) => new RingChange.Join(Rings.Member(number)) { Level = version };
+        static RingChange Join(int number) => new RingChange.Join(Rings.Member(number));
         RingChange[] changes = kind switch
         {
             "join" => [Join(nodes + 1)],
             "join two" => [Join(nodes + 1), Join(nodes + 2)],
             "leave" => [new RingChange.Leave(Rings.Node(1))],
             "remove" => [new RingChange.Remove(Rings.Node(1))],
-            _ => [new RingChange.Replace(Rings.Node(1), Rings.Member(nodes + 1)) { Level = version }],
+            _ => [new RingChange.Replace(Rings.Node(1), Rings.Member(nodes + 1))],
         };
-        Assert.Null(RingPlanner.Plan(Of(nodes, version, racks), changes, null, out var plan));
+        Assert.Null(RingPlanner.Plan(Of(nodes, racks), changes, null, out var plan));
         return plan!.Next;
     }
 

@@ -11,8 +11,7 @@ public sealed class KeyPlacementSpec
 {
     private static readonly BucketName Name = BucketName.Create("carts");
     private static readonly BucketChange.Create Create = new(Name, BucketPolicy.Siblings, Quorum.Default);
-    private static readonly Ring Early = Rings.Of(3, 64);
-    private static readonly Ring Risen = RingSteps.Raise(Early, _ => ClusterVersion.Commands)!;
+    private static readonly Ring First = Rings.Of(3, 64);
 
     [Theory]
     [InlineData("123456789", 12739)]
@@ -34,7 +33,7 @@ public sealed class KeyPlacementSpec
     public void Keys_that_a_bucket_keeps_together_lie_in_one_partition_and_others_are_spread(
         KeyPlacement placement, string prefix, int partitions)
     {
-        var ring = After(Risen, Create with { Placement = placement });
+        var ring = After(First, Create with { Placement = placement });
         var keys = Keys(prefix, 2000);
         Assert.Equal(partitions, keys.Select(key => ring.PartitionOf(new BucketKey(Name, key))).Distinct().Count());
         Assert.Equal(partitions == 1, ring.Buckets.Find(Name)!.KeepsTogether(keys[0], keys[1]));
@@ -42,22 +41,18 @@ public sealed class KeyPlacementSpec
     }
 
     [Fact]
-    public void A_new_bucket_is_placed_by_tag_as_soon_as_the_cluster_version_allows()
+    public void A_new_bucket_is_placed_by_tag()
     {
-        Assert.Equal(KeyPlacement.Key, After(Early, Create).Buckets.Find(Name)!.Placement);
-        Assert.Equal(KeyPlacement.Tag, After(Risen, Create).Buckets.Find(Name)!.Placement);
-        Assert.NotNull(RingSteps.ChangeBucket(Early, Create with { Placement = KeyPlacement.Tag }, out _));
-        Assert.NotNull(RingSteps.ChangeBucket(
-            Early, new BucketChange.Empty(BucketName.Default) { Placement = KeyPlacement.Together }, out _));
-        Assert.NotNull(RingSteps.ChangeBucket(Risen, Create with { Placement = (KeyPlacement)9 }, out _));
+        Assert.Equal(KeyPlacement.Tag, After(First, Create).Buckets.Find(Name)!.Placement);
+        Assert.NotNull(RingSteps.ChangeBucket(First, Create with { Placement = (KeyPlacement)9 }, out _));
     }
 
     [Fact]
     public void A_bucket_keeps_its_placement_until_it_is_emptied_for_another()
     {
         var empty = new BucketChange.Empty(BucketName.Default);
-        Assert.Equal(KeyPlacement.Key, After(Risen, empty).Buckets.Find(BucketName.Default)!.Placement);
-        var ring = After(Risen, empty with { Placement = KeyPlacement.Tag });
+        Assert.Equal(KeyPlacement.Key, After(First, empty).Buckets.Find(BucketName.Default)!.Placement);
+        var ring = After(First, empty with { Placement = KeyPlacement.Tag });
         ring = After(After(ring, new BucketChange.Alter(BucketName.Default, Quorum.Create(3, 1, 3), null)), empty);
         Assert.Equal(KeyPlacement.Tag, ring.Buckets.Find(BucketName.Default)!.Placement);
     }

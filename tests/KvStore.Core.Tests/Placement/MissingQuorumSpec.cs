@@ -10,7 +10,7 @@ namespace KvStore.Core.Tests.Placement;
 /// <summary>Nodes 1 and 6 share one of five racks, so they are never primaries of the same partition.</summary>
 public sealed class MissingQuorumSpec
 {
-    private static readonly Ring Racks = Rings.Of(6, partitions: 64, racks: 5).Next(level: ClusterVersion.V5);
+    private static readonly Ring Racks = Rings.Of(6, partitions: 64, racks: 5).Next();
     private static readonly NodeId One = Rings.Node(1), Six = Rings.Node(6);
 
     public static TheoryData<int, int, bool, int, bool> Quorums => new()
@@ -78,7 +78,7 @@ public sealed class MissingQuorumSpec
     [Fact]
     public void The_nodes_of_one_site_acknowledge_nothing()
     {
-        var ring = Rings.Of(9, partitions: 64, racks: 3).Next(level: ClusterVersion.V5).WithSites("r0", "r1", "r2");
+        var ring = Rings.Of(9, partitions: 64, racks: 3).Next().WithSites("r0", "r1", "r2");
 
         Assert.False(Plan(ring, new RingChange.Remove(One), new RingChange.Remove(Rings.Node(4))).IsAtRisk);
     }

@@ -6,12 +6,12 @@ namespace KvStore.Core.Tests.Placement;
 public sealed class PartitionEpochsSpec
 {
     private static readonly Ring Settled =
-        RingPlanner.Create(new ClusterId(7, 7), [Member(1), Member(2), Member(3)], 64).Next(level: ClusterVersion.V5);
+        RingPlanner.Create(new ClusterId(7, 7), [Member(1), Member(2), Member(3)], 64).Next();
 
     [Fact]
     public void A_join_affects_a_partition_only_in_the_three_epochs_that_advance_it()
     {
-        var ring = Commit(new RingChange.Join(Member(4)) { Level = ClusterVersion.V5 });
+        var ring = Commit(new RingChange.Join(Member(4)));
         Assert.Empty(AffectedBy(ring));
         foreach (var moving in ring.Partitions.Where(one => ring.PhaseOf(one) == MovePhase.Waiting).ToList())
         {
@@ -38,13 +38,12 @@ public sealed class PartitionEpochsSpec
     }
 
     [Fact]
-    public void An_unchanged_ring_a_rewind_a_lost_primary_and_any_ring_of_version_4_affect_all_partitions()
+    public void An_unchanged_ring_a_rewind_and_a_lost_primary_affect_all_partitions()
     {
         Ring[] rings =
         [
             PartitionEpochs.Carry(Settled, Settled.Next()), PartitionEpochs.Carry(Settled, LogRewinds.ResumeAll(Settled)),
-            Commit(new RingChange.Replace(Member(3).Id, Member(4)) { Level = ClusterVersion.V5 }),
-            Relocated(Settled.Next(level: ClusterVersion.V4)),
+            Commit(new RingChange.Replace(Member(3).Id, Member(4))),
         ];
         Assert.All(rings, ring => Assert.Equal(ring.Partitions, AffectedBy(ring)));
     }

@@ -22,14 +22,9 @@ public sealed class SiteRulesSpec
     [InlineData("aaa", "a,b", "in one site")]
     public void Sites_that_cannot_hold_a_write_twice_are_refused(string layout, string sites, string why)
     {
-        var ring = SitedRings.WithRacks(layout).Next(level: ClusterVersion.V5);
+        var ring = SitedRings.WithRacks(layout).Next();
         Assert.Contains(why, RingSteps.ChangeSites(ring, [.. sites.Split(',')], out _), StringComparison.Ordinal);
     }
-
-    [Fact]
-    public void Sites_wait_for_cluster_version_5() => Assert.Contains(
-        "version 5", RingSteps.ChangeSites(SitedRings.WithRacks("ab").Next(level: ClusterVersion.V4), ["a", "b"], out _),
-        StringComparison.Ordinal);
 
     [Fact]
     public void While_partitions_move_sites_can_be_reordered_but_not_turned_on()

@@ -12,7 +12,7 @@ internal static class SitedRings
         Rings.Cluster, layout.Select((site, index) => Rings.Member(index + 1, rack: $"{site}".Trim())), replicas: replicas);
 
     public static RingChange.Join Join(int node, string site) =>
-        new(Rings.Member(node, rack: site)) { Level = ClusterVersion.V5 };
+        new(Rings.Member(node, rack: site));
 
     public static RingPlan Plan(Ring ring, params RingChange[] changes)
     {

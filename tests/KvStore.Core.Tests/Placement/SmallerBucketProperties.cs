@@ -16,7 +16,7 @@ public sealed class SmallerBucketProperties
         var replicas = random.Next(3, 6);
         var ring = hasSites
             ? SitedRings.Of("abcabcd"[..random.Next(3, 8)], replicas)
-            : Plain(random.Next(2, 8), replicas, ClusterVersion.V5);
+            : Plain(random.Next(2, 8), replicas);
         int[] sizes = [.. Enumerable.Range(1, replicas).Where(n => (n > 1 || !hasSites) && random.Next(4) > 0)];
         ring = sizes.Aggregate(ring, (before, n) => With(before, Bucket($"n{n}", n)));
         var (join, node) = (SitedRings.Join(9, hasSites ? "b" : ""), ring.Members[random.Next(ring.Members.Length)].Id);
@@ -30,23 +30,21 @@ public sealed class SmallerBucketProperties
     });
 
     [Theory]
-    [InlineData(ClusterVersion.V4, BucketPolicy.Siblings, 1)]
-    [InlineData(ClusterVersion.V5, BucketPolicy.Siblings, 3)]
-    [InlineData(ClusterVersion.V5, BucketPolicy.Strong, 1)]
-    public void Other_buckets_and_older_versions_add_no_fill(int version, BucketPolicy policy, int n) => Assert.Equal(
-        FillsOf(Joining(Plain(4, 3, ClusterVersion.V4))),
-        FillsOf(Joining(With(Plain(4, 3, version), Bucket("other", n) with { Policy = policy }))));
+    [InlineData(BucketPolicy.Siblings, 3)]
+    [InlineData(BucketPolicy.Strong, 1)]
+    public void Other_buckets_add_no_fill(BucketPolicy policy, int n) => Assert.Equal(
+        FillsOf(Joining(Plain(4, 3))),
+        FillsOf(Joining(With(Plain(4, 3), Bucket("other", n) with { Policy = policy }))));
 
     [Fact]
-    public void Neither_buckets_nor_the_version_take_a_fill_from_a_move()
+    public void No_bucket_takes_a_fill_from_a_move()
     {
-        var ring = Joining(With(Plain(4, 3, ClusterVersion.V5), Bucket("two", 2)));
+        var ring = Joining(With(Plain(4, 3), Bucket("two", 2)));
         foreach (var allowed in new[] { Bucket("a", 2), Bucket("a", 3), Bucket("a", 1) with { Policy = BucketPolicy.Strong } })
             Assert.Equal(FillsOf(ring), FillsOf(With(ring, allowed)));
         Assert.Empty(FillsOf(ring).Except(FillsOf(With(ring, Bucket("a", 1)))));
         var drop = new BucketChange.Drop(BucketName.Create("two"));
         Assert.Equal(BucketProblem.Moving, RingSteps.ChangeBucket(ring, drop, out _)?.Problem);
-        Assert.Null(RingSteps.Raise(Joining(Plain(4, 3, ClusterVersion.V4)), _ => ClusterVersion.V5));
     }
 
     [Theory]
@@ -54,7 +52,7 @@ public sealed class SmallerBucketProperties
     [InlineData(2)]
     public void A_bucket_that_is_created_during_a_change_adds_its_moves(int n)
     {
-        var ring = Plain(3, 3, ClusterVersion.V5);
+        var ring = Plain(3, 3);
         var reordering = RingPlanner.WithMoves(ring, [.. ring.Owners.Reverse()]);
         var next = With(reordering, Bucket("small", n));
         Assert.NotEqual(reordering.Phases.ToList(), next.Phases.ToList());
@@ -67,7 +65,7 @@ public sealed class SmallerBucketProperties
     [InlineData(6, 3, 2)]
     public void A_recovery_keeps_the_surviving_primaries_of_a_bucket(int nodes, int survivors, int n)
     {
-        var ring = With(Plain(nodes, 3, ClusterVersion.V5), Bucket("small", n));
+        var ring = With(Plain(nodes, 3), Bucket("small", n));
         var lost = ring.Members.Skip(survivors).Select(member => member.Id).ToHashSet();
         var recovered = DisasterRecovery.Recover(ring, lost);
         Assert.All(ring.Partitions, partition => Assert.Empty(
@@ -95,8 +93,7 @@ public sealed class SmallerBucketProperties
         }
     }
 
-    private static Ring Plain(int nodes, int replicas, int version) =>
-        SitedRings.WithRacks(new string(' ', nodes), replicas).Next(level: version);
+    private static Ring Plain(int nodes, int replicas) => SitedRings.WithRacks(new string(' ', nodes), replicas).Next();
 
     private static Ring Joining(Ring ring) => SitedRings.Plan(ring, SitedRings.Join(9, "")).Next;
 

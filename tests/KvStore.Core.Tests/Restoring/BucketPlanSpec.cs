@@ -60,14 +60,6 @@ public sealed class BucketPlanSpec
     }
 
     [Fact]
-    public void A_policy_does_not_change_before_cluster_version_6()
-    {
-        var change = new BucketChange.Empty(BucketName.Default) { Policy = BucketPolicy.Strong };
-
-        Assert.NotNull(RingSteps.ChangeBucket(RingAt(ClusterVersion.V5), change, out _));
-    }
-
-    [Fact]
     public void A_bucket_in_use_is_neither_emptied_nor_changed() =>
         Assert.Empty(BucketPlan.Of(Saved, ClusterVersion.V7, Rings.Of(3), isEmpty: false).Changes);
 

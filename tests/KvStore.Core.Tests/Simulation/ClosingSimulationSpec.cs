@@ -20,6 +20,6 @@ public sealed class ClosingSimulationSpec(ITestOutputHelper output)
     private static SimOptions Closing(int seed) => SimOptions.Draw(seed) with
     {
         ReapsOften = true, Crashes = true, Failovers = 0.4, Nodes = 3 + seed % 3, Keys = 3, Clients = 3, Hot = false,
-        Deletes = 0.5, Lateness = 0.05 + seed % 4 * 0.05, LoadMilliseconds = 3, RingLag = 2_000, Strong = false,
+        Deletes = 0.5, Lateness = 0.05 + seed % 4 * 0.05, LoadMilliseconds = 3, RingLag = 2_000,
     };
 }

@@ -36,23 +36,12 @@ public sealed class GrowingRingSpec(ITestOutputHelper output)
     public void A_wiped_primary_does_not_become_complete_by_a_fill_from_a_departing_primary() =>
         Assert.Empty(SimRuns.Run(Growing(seed: 1248) with { Terms = false }));
 
-    [Fact]
-    public void A_register_keeps_its_value_while_one_primary_becomes_two_and_three() => FindNothing(GrowingStrong);
-
     [Theory]
     [Trait("Run", "Planted")]
     [InlineData("OnlyOldPrimariesCounted", 642)]
     [InlineData("FilledTooEarly")]
     public void A_planted_bug_in_ring_growth_is_caught(string bug, int firstSeed = 1) =>
         SimRuns.Catch(bug, Growing, output, firstSeed);
-
-    [Theory]
-    [Trait("Run", "Planted")]
-    [InlineData("OneElectorateWhileMoving")]
-    [InlineData("AcceptedValueIgnored")]
-    [InlineData("ReadNewBeforeStrongDataMoved")]
-    public void A_planted_bug_in_ring_growth_that_affects_registers_is_caught(string bug, int firstSeed = 1) =>
-        SimRuns.Catch(bug, GrowingStrong, output, firstSeed);
 
     private static SimOptions Growing(int seed) =>
         SimOptions.Draw(seed) with
@@ -67,9 +56,6 @@ public sealed class GrowingRingSpec(ITestOutputHelper output)
 
     private static SimOptions WithNumbers(int seed, int r, int w) =>
         Growing(seed) with { Numbers = (r, w), Crashes = false, Wipes = false, Damage = false };
-
-    private static SimOptions GrowingStrong(int seed) =>
-        Growing(seed) with { Strong = true, Clients = 1, OperationsPerClient = 1 };
 
     private void FindNothing(Func<int, SimOptions> draw) => SimRuns.AssertSound(100, fresh: 10_000, draw, output);
 }

@@ -85,7 +85,7 @@ public sealed class PlantedBugSpec(ITestOutputHelper output)
     [Trait("Run", "Release")]
     public void Without_a_defect_nothing_is_found() => SimRuns.AssertSound(
         200, fresh: 1_000,
-        seed => SimOptions.Draw(seed) with { Strong = true, Moves = true, Strict = true, Nodes = 5, OperationsPerClient = 40 },
+        seed => SimOptions.Draw(seed) with { Moves = true, Strict = true, Nodes = 5, OperationsPerClient = 40 },
         output);
 
     [Fact]
@@ -118,7 +118,7 @@ public sealed class PlantedBugSpec(ITestOutputHelper output)
     private static SimOptions Lossy(SimOptions options) => options with
     {
         Loss = 0.3, Partitions = true, OperationsPerClient = 2, Deletes = 0, Expiries = 0,
-        Crashes = false, Wipes = false, Damage = false, Moves = false, Strong = false,
+        Crashes = false, Wipes = false, Damage = false, Moves = false,
     };
 
     private static SimOptions Busy(SimOptions options) => options with

@@ -1,9 +1,7 @@
 using KvStore.Core.Causality;
 using KvStore.Core.Identity;
-using KvStore.Core.Paxos;
 using KvStore.Core.Placement;
 using KvStore.Core.Replication;
-using KvStore.Core.StrongCalls;
 
 namespace KvStore.Core.Tests.Simulation;
 
@@ -62,11 +60,6 @@ internal sealed class SimDisk
             image.Hints.Remove(key);
     });
 
-    /// <summary>This acceptor's state of the strong key.</summary>
-    public AcceptorState<RegisterValue> Register => _logged.Register;
-
-    public void SaveRegister(AcceptorState<RegisterValue> state) => Log(image => image.Register = state);
-
     public void SaveMeta(ReplicaMeta meta) => Log(image => image.Meta = meta);
 
     public void CountStart() => Log(image => image.Starts++);
@@ -94,7 +87,7 @@ internal sealed class SimDisk
     public void Wipe(ReplicaMeta meta)
     {
         Damaged.Clear();
-        _durable = new Image { Meta = meta, Starts = _durable.Starts, Register = _durable.Register };
+        _durable = new Image { Meta = meta, Starts = _durable.Starts };
         _logged = _durable.Copy();
     }
 
@@ -118,8 +111,6 @@ internal sealed class SimDisk
 
         public Dictionary<BucketKey, Dictionary<NodeId, SimHint>> Hints { get; private init; } = [];
 
-        public AcceptorState<RegisterValue> Register { get; set; } = AcceptorState<RegisterValue>.Empty;
-
         public ReplicaMeta? Meta { get; set; }
 
         public uint Starts { get; set; }
@@ -136,7 +127,6 @@ internal sealed class SimDisk
         {
             States = new(States),
             Hints = Hints.ToDictionary(entry => entry.Key, entry => entry.Value.ToDictionary()),
-            Register = Register,
             Meta = Meta,
             Starts = Starts,
         };

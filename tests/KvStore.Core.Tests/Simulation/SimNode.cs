@@ -45,8 +45,6 @@ internal sealed class SimNode(SimWorld world, NodeId id)
 
     public SimRetirement Retirement { get; private set; } = null!;
 
-    public SimRegisters Registers { get; private set; } = null!;
-
     public SimHealth Health { get; private set; } = null!;
 
     public SimRouter Router { get; private set; } = null!;
@@ -93,7 +91,6 @@ internal sealed class SimNode(SimWorld world, NodeId id)
         _hints = new SimHints(this);
         (Health, Router, Candidacy) = (new SimHealth(this), new SimRouter(this), new SimCandidacy(this));
         World.NoticeFaults();
-        Registers = new SimRegisters(this, meta.Fence);
         Retirement = new SimRetirement(this);
         if (!isNew && !_stoppedClean && meta.Tenure is { } earlier && Disk.HighestOf(earlier) is > 0 and var counter)
             Replica.OnRecovered(earlier, counter, _effects);
@@ -132,7 +129,6 @@ internal sealed class SimNode(SimWorld world, NodeId id)
             Ring = World.Ring.Current;
         if (!List.HasSamePrimaries(before))
             Replica!.CachedReplies.MarkIncomplete(World.Now);
-        Registers.OnFence(List.Epoch);
         var (epoch, role) = (List.Epoch, List.IsPrimary(Id) ? ReplicaRole.Primary : ReplicaRole.Fallback);
         Replica!.OnFence(Call(_ => _handoff.OnFenced(epoch)), epoch, role, _effects);
         Perform();
@@ -176,11 +172,11 @@ internal sealed class SimNode(SimWorld world, NodeId id)
         _handoff.Fill(sources, epoch);
     });
 
-    /// <summary>Writes the strong key back to the old and the new primaries.</summary>
-    public void MoveRegisters(RingEpoch epoch) => IfUp(() =>
+    /// <summary>The simulated partition has no log, so there is nothing to move.</summary>
+    public void MoveLog(RingEpoch epoch) => IfUp(() =>
     {
         CatchUp(epoch);
-        Registers.MoveRegisters(() => World.Ring.OnStrongDataMoved(Id, epoch));
+        World.Ring.OnStrongDataMoved(Id, epoch);
     });
 
     /// <summary>Replies, if possible, to a fallback that wants to hand over the dots that it minted.</summary>

@@ -73,9 +73,6 @@ internal sealed record SimOptions
     /// <summary>The maximum difference between the nodes' wall clocks, in milliseconds.</summary>
     public required int ClockSkew { get; init; }
 
-    /// <summary>Whether the partition has a register, which must survive its moves.</summary>
-    public required bool Strong { get; init; }
-
     /// <summary>Whether writes run at elected leaders wherever their quorum allows it.</summary>
     public required bool Terms { get; init; }
 
@@ -116,8 +113,8 @@ internal sealed record SimOptions
             Overwrites = Chance(0.25) ? random.NextDouble() * 0.5 : 0,
             Expiries = Chance(0.25) ? random.NextDouble() * 0.5 : 0,
             ClockSkew = Chance(0.3) ? 3_000 : 0,
-            Strong = Chance(0.25),
-            Terms = Chance(0.7),
+            // Without the first draw, the seeds that tests name would give other options.
+            Terms = Chance(1) && Chance(0.7),
             Failovers = Chance(0.7) ? random.NextDouble() * 0.5 : 0,
         };
     }

@@ -85,7 +85,7 @@ internal sealed class SimRing
     public void OnFenced(NodeId node, RingEpoch epoch) =>
         Direct(effects => _moveCoordinator.OnFenced(node, Partition, epoch, IsLive, effects));
 
-    /// <summary>Called when an old primary has written its strong key back.</summary>
+    /// <summary>Called when an old primary has moved the log.</summary>
     public void OnStrongDataMoved(NodeId node, RingEpoch epoch)
     {
         Direct(effects => _moveCoordinator.OnStrongDataMoved(node, Partition, epoch, IsLive, effects));
@@ -133,7 +133,7 @@ internal sealed class SimRing
                     break;
                 case MoveEffect.AskStrongMove strongMove:
                     _world.After(
-                        _world.Milliseconds(1, 50), () => _world.Node(strongMove.Primary).MoveRegisters(strongMove.Epoch));
+                        _world.Milliseconds(1, 50), () => _world.Node(strongMove.Primary).MoveLog(strongMove.Epoch));
                     break;
             }
         }
@@ -151,8 +151,6 @@ internal sealed class SimRing
             return;
         _ring = ring;
         List = ring.PreferenceList(Partition, 3);
-        if (_world.Options.Strong)
-            SimRegisters.Check(_world);
         foreach (var node in _world.Nodes)
             _world.After(_world.Milliseconds(1, List.IsPrimary(node.Id) ? 2_000 : _world.Options.RingLag), node.LearnRing);
         Direct(effects => _moveCoordinator.OnRing(ring, IsLive, effects));

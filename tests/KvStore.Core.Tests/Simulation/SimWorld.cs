@@ -67,8 +67,6 @@ internal sealed class SimWorld
         SimFaults.Schedule(this, FaultPhase);
         for (var client = 0; client < Options.Clients; client++)
             new SimClient(this, (ulong)client + 1, FaultPhase).Start();
-        if (Options.Strong)
-            SimRegisters.Store(this);
         RunUntil(FaultPhase + TimeSpan.FromSeconds(10));
         Heal();
         DrainHints();

@@ -42,6 +42,6 @@ public sealed class TermSimulationSpec(ITestOutputHelper output)
     private static SimOptions Failing(int seed) => SimOptions.Draw(seed) with
     {
         Terms = true, Failovers = 0.3, Nodes = 3 + seed % 3, Keys = 1, Clients = 4, OperationsPerClient = 15, Hot = true,
-        Overwrites = 0.6, LoadMilliseconds = 3, Strong = false,
+        Overwrites = 0.6, LoadMilliseconds = 3,
     };
 }

@@ -1,7 +1,6 @@
 using KvStore.Core.Calls;
 using KvStore.Core.Identity;
 using KvStore.Core.PartitionLogs;
-using KvStore.Core.Placement;
 using KvStore.Core.Tests.PartitionLogs;
 using KvStore.Core.Transactions;
 using static KvStore.Core.Tests.Strong.Steps;
@@ -11,7 +10,7 @@ namespace KvStore.Core.Tests.Strong;
 /// <summary>Tests the calls that wait in a replicated log while transaction 1 has reserved the key "a".</summary>
 public sealed class ParkedCallsSpec
 {
-    private readonly LogWorld _world = new(seed: 1, options: new LogOptions { MaxBatchCalls = 4 }, level: ClusterVersion.V5);
+    private readonly LogWorld _world = new(seed: 1, options: new LogOptions { MaxBatchCalls = 4 });
     private readonly List<(ulong Call, LogResult Result)> _replies = [];
     private readonly LogResult? _prepared;
     private ulong _calls;

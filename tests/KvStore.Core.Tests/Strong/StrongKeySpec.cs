@@ -244,7 +244,7 @@ public sealed class StrongKeySpec
         _rows.Wall += 1000;
         _rows.Majority = MajorityTime.Unknown;
 
-        Assert.IsType<Postponed.UntilClocksAreKnown>(_rows.Do("k", new RegisterCommand.Get()));
+        Assert.IsType<Postponed>(_rows.Do("k", new RegisterCommand.Get()));
     }
 
     [Fact]

@@ -42,7 +42,7 @@ internal sealed class PartReplica : IPageStore
 
     public BucketKey[] Keys => [.. _disk.Keys.Order()];
 
-    public PreparedPart[] Parts => [.. Replica.Reserved.Parts.All];
+    public PreparedPart[] Parts => [.. Replica.Reserved.All];
 
     public SiblingSet State => StateOf(SomeKey);
 
@@ -76,7 +76,7 @@ internal sealed class PartReplica : IPageStore
         {
             NeedsQuorumRead = true,
             PeerStates = reads is null ? [] : [reads.StateOf(name)],
-            ReservedBy = reads?.Replica.Reserved.RecordsOf(name) ?? [],
+            ReservedBy = reads?.Replica.Reserved.MarksOf(name) ?? [],
         });
         var batch = new CommandBatch([.. keys], Bucket, [call]);
         Assert.Equal(Refusal.None, Step(() => Replica.OnBatch(CallId.None, Replica.Fence, batch, Now, Effects)));

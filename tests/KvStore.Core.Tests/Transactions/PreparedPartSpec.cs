@@ -39,7 +39,7 @@ public sealed class PreparedPartSpec
     {
         PrepareOnTwo(Increment);
         _a.Restart(isClean);
-        var (first, claim) = (Assert.Single(_a.Replica.Reserved.Parts.CheckOverdue()).Part.FirstDot, _a.Replica.SeenClaim);
+        var (first, claim) = (Assert.Single(_a.Replica.Reserved.CheckOverdue()).Part.FirstDot, _a.Replica.SeenClaim);
         Assert.False(_a.Replica.Seen.Covers(first) || claim.Origins.Covers(first) || claim.Watermarks.Covers(first));
         Assert.False(_a.Replica.OnSeenRequest(PartReplica.Epoch, [])!.Value.Seen.Covers(first));
     }
@@ -237,7 +237,7 @@ public sealed class PreparedPartSpec
         PrepareOnTwo(Increment);
         var part = Assert.Single(_b.Parts);
 
-        _b.Replica.Reserved.Parts.OnEnded(part.Name.Id, part.Round);
+        _b.Replica.Reserved.OnEnded(part.Name.Id, part.Round);
 
         Assert.Equal(Refusal.None, _b.Receive([new(SomeKey, Single(C, 1))], new Term(2, C)));
     }
@@ -260,7 +260,7 @@ public sealed class PreparedPartSpec
 
         _b.Receive(PartRecords.EndOf(earlier, TransactionDecision.Abort));
 
-        Assert.Single(_b.Replica.Reserved.RecordsOf(SomeKey));
+        Assert.Single(_b.Replica.Reserved.MarksOf(SomeKey));
     }
 
     [Fact]
@@ -268,7 +268,7 @@ public sealed class PreparedPartSpec
     {
         var earlier = HoldTwoPartsOnB();
 
-        var claim = _b.Replica.Reserved.Parts.Limit(VersionVector.Of(Dot(A, 100)));
+        var claim = _b.Replica.Reserved.Limit(VersionVector.Of(Dot(A, 100)));
 
         Assert.False(claim.Covers(earlier.FirstDot));
     }

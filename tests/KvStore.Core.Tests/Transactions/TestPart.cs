@@ -13,15 +13,16 @@ namespace KvStore.Core.Tests.Transactions;
 /// <summary>A command on one key, alone or as a transaction's part.</summary>
 internal sealed class TestPart(Func<KeyContent, KeyContent?> command) : IPartFunction
 {
-    public ImmutableArray<BucketKey> Keys => [SomeKey];
+    public ImmutableArray<BucketKey> Keys { get; private init; } = [SomeKey];
 
     public bool IsApplied => true;
-
-    public long Time => 0;
 
     public static PartStep Prepare(
         ulong id, Func<KeyContent, KeyContent?> function, int round = 1, StepKind kind = StepKind.Prepare) =>
         new(StepOf(kind, id, round), [SomeKey], new TestPart(function));
+
+    public static PartStep PrepareOn(BucketKey key) =>
+        new(StepOf(StepKind.Prepare, id: 1, round: 1), [key], new TestPart(Increment) { Keys = [key] });
 
     public static PartStep Finish(ulong id, TransactionDecision decision, int round = TransactionStep.LastRound) =>
         new(StepOf(StepKind.Finish, id, round) with { Decision = decision }, [SomeKey], commands: null);
@@ -40,8 +41,6 @@ internal sealed class TestPart(Func<KeyContent, KeyContent?> command) : IPartFun
 
     public static int CountIn(SiblingSet state) =>
         (int)(Counter.NumberOf(KeyContent.Of(state, ConflictPolicy.Siblings, 0).Bytes.Span) ?? 0);
-
-    public ReadOnlyMemory<byte> Pin(ReadOnlyMemory<byte> commands, ReadOnlySpan<KeyContent> found) => commands;
 
     public ReadOnlyMemory<byte> Run(ReadOnlySpan<KeyContent> found, Span<KeyContent?> changes, ReplicaTime time)
     {

@@ -129,7 +129,7 @@ public sealed class TransactionCoordinatorSpec
         var bytes = step.Encode();
         var result = StepResult.Of(RequestResult.Done, default, StepResult.EncodePrepared(ulong.MaxValue, "ok"u8.ToArray()));
 
-        Assert.Equal(step, TransactionStep.Decode(bytes)! with { Commands = default, ChangedKeys = step.ChangedKeys });
+        Assert.Equal(step, TransactionStep.Decode(bytes)! with { Commands = default });
         Assert.All(Enumerable.Range(0, bytes.Length), length => Assert.Null(TransactionStep.Decode(bytes[..length])));
         Assert.Equal((StepOutcome.Prepared, ulong.MaxValue, 2), (result.Outcome, result.Stamp, result.Reply.Length));
     }

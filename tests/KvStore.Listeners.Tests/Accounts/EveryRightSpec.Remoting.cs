@@ -259,7 +259,7 @@ public sealed partial class EveryRightSpec
                 new StrongKeyRequest(Next, strong, new RegisterCommand.Delete(), Budget) { ForwardedAtEpoch = epoch },
                 Run(SliceOf("own"), new WriteRows(SliceOf("own"), [], [new SortedRow(Value, Value)]).Encode()),
                 Run(strong, new ListStrongKeys(strong.Bucket, default, Max: 10, Only: null).Encode()),
-                Run(strong, new CountStrongKeys(strong.Bucket).Encode()), Run(strong, new FinishImport().Encode()),
+                Run(strong, new CountStrongKeys(strong.Bucket).Encode()),
                 Run(strong, new CountJournal(strong.Bucket).Encode()),
                 Run(SliceOf("own"), new PurgeEntity(SliceOf("own"), IndexesAll: false, key.Key, Follows: 0).Encode()),
                 Run(strong, new ListTags(strong.Bucket, default, Limit: 1).Encode()), Run(strong, new TrimLog(1).Encode()),

@@ -28,17 +28,15 @@ public sealed class RemovalPropertySpec(OpenDefaultSpec.OpenNode node) : IClassF
 
     private readonly InstantScheduler _time = new();
 
-    [Theory]
-    [InlineData(ClusterVersion.V4)]
-    [InlineData(ClusterVersion.V5)]
-    public async Task No_removal_gives_any_client_a_right_at_any_port(int version)
+    [Fact]
+    public async Task No_removal_gives_any_client_a_right_at_any_port()
     {
         var removals = 0;
         for (var seed = 0; seed < 30; seed++)
         {
             var random = new Random(seed);
             var first = Names.Where(_ => random.Next(3) > 0).Select(name => AccountOf(name, random));
-            var ring = node.Node.Ring.Next(level: version, accounts: new AccountCatalogue(first, []));
+            var ring = node.Node.Ring.Next(accounts: new AccountCatalogue(first, []));
             var audit = new AuditLog(new MemoryFileSystem(), "/audit", _time, NoLogger.Instance);
             var accounts = new Authenticator(DefaultAccountMode.Auto, Secret, _time, audit);
             accounts.OnConfirmed();

@@ -93,7 +93,7 @@ public sealed class ProblemsSpec : ActorSpec
             """);
         var settings = NodeSettings.Read(config);
         var ring = RingPlanner.Create(new ClusterId(1, 1), [RingMember.Of(new NodeId(1, 1), "10.0.0.1:4053")], 64, 1);
-        ring = RingSteps.Raise(ring, _ => ClusterVersion.Highest)!;
+        ring = ring.Next();
         var coordinator = Sys.ActorOf(Props.Create(() => new Coordinator()));
         return new KeySpaces(
             new KeyValueGateway(coordinator, settings), new BucketChanges(ActorRefs.Nobody), () => ring, _metrics);

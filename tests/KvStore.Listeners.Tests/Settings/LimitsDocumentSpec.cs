@@ -17,7 +17,6 @@ using KvStore.Core.Placement;
 using KvStore.Core.PubSub;
 using KvStore.Core.Replication;
 using KvStore.Core.Routing;
-using KvStore.Core.Transactions;
 using KvStore.Data.Backups;
 using KvStore.Listeners.Http;
 using KvStore.Listeners.Http.Accounts;
@@ -34,7 +33,6 @@ using KvStore.Listeners.Security;
 using KvStore.Node.Accounts;
 using KvStore.Node.Announcements;
 using KvStore.Node.Clients;
-using KvStore.Node.Overload;
 using KvStore.Node.RingOwner;
 using KvStore.Node.Settings;
 using KvStore.Wire;
@@ -244,9 +242,7 @@ public sealed class LimitsDocumentSpec
     [
         ("declared keys of a script, `MSETNX` or transaction in one partition", Number(BatchLimits.MaxKeys), Error),
         ("keys that a script or `SORT` uses, including undeclared and absent ones",
-            $"{Number(BatchLimits.MaxUsedKeys)}, with {Bytes(KeyLimits.MaxNameBytes)} of names",
-            $"{Error}. Until an upgrade from 0.4.0 is complete, a script across partitions can use "
-            + $"{Number(BatchLimits.MaxKeys)} in each"),
+            $"{Number(BatchLimits.MaxUsedKeys)}, with {Bytes(KeyLimits.MaxNameBytes)} of names", Error),
         ("keys that a script changes",
             $"{Number(BatchLimits.MaxChangedKeys)}. Above {Number(BatchLimits.MaxKeys)} in one partition, each counts as "
             + $"{KeyLimits.BytesOfChange} further bytes", Error),
@@ -255,8 +251,6 @@ public sealed class LimitsDocumentSpec
         ("evaluations in which a script or `SORT` finds its undeclared keys", Number(UndeclaredKeys.MaxEvaluations), Error),
         ("data that a script or command moves between partitions",
             $"{Bytes(CopyLimits.MaxFetchedBytes)} read, {Bytes(CopyLimits.MaxChangedBytes)} written", Error),
-        ("concurrent reservations of a bucket in one partition", Number(TransactionKeys.ReservationsPerPartition),
-            "later transactions wait"),
         ("commands of a transaction", Number(RespTransaction.MaxCommands), Error),
         ("total size of its commands, and of its replies", $"{Bytes(CommandLimits.MaxAtomicBytes)} each", Error),
         ("values that its keys hold", Bytes(BatchLimits.MaxRead), Error),

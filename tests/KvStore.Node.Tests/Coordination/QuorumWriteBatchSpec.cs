@@ -38,10 +38,7 @@ public sealed class QuorumWriteBatchSpec : ActorSpec
         var (settings, current, peers) = (NodeSettings.Read(Sys.Settings.Config), new CurrentRing(), new Peers("kv", A));
         RingMember[] members = [RingMember.Of(A, "a:1"), RingMember.Of(B, "b:1"), RingMember.Of(C, "c:1")];
         var first = RingPlanner.Create(new ClusterId(1, 1), members, 64, 3, BucketCatalogue.New(3));
-        current.Publish(new Ring(first.Cluster, first.Epoch, 3, first.Members, first.Owners, buckets: first.Buckets)
-        {
-            Level = ClusterVersion.V5,
-        });
+        current.Publish(first);
         var link = Sys.ActorOf(LocalProps.Of(() => new Unbatcher(TestActor)));
         foreach (var peer in members[1..].Select(peers.AddressOf))
         {

@@ -20,7 +20,7 @@ internal sealed class LinkEnd
         var (self, other) = (IdentityOf(number), IdentityOf(3 - number));
         (Id, Peer) = (self.Node, new PeerAddress(other.Node, Address.AllSystems));
         Link = new PeerLink<LinkRequest>(self, other.Node, options ?? new LinkOptions());
-        Link.OnWelcome(other, ClusterVersion.V5, Now, []);
+        Link.OnWelcome(other, ClusterVersion.Highest, Now, []);
         Dispatcher = new LinkDispatcher { Replicas = Local, Coordinator = Local };
         _messages = new LinkMessages(Id, Peer, Link, Dispatcher, Counters, _actor, NoLogger.Instance);
     }
@@ -65,7 +65,7 @@ internal sealed class LinkEnd
     }
 
     private static PeerIdentity IdentityOf(ulong number) =>
-        new(new ClusterId(1, 1), new NodeId(1, number), number, Start: 1, number, ClusterVersion.V5, Features: 0);
+        new(new ClusterId(1, 1), new NodeId(1, number), number, Start: 1, number, ClusterVersion.Highest, Features: 0);
 
     private void Receive(byte[] frame)
     {

@@ -61,7 +61,8 @@ internal sealed class LinkedNode : IAsyncDisposable
     public PeerAddress Seen { get; private set; } = null!;
 
     private PeerIdentity Identity => new(
-        new ClusterId(1, 1), _id, DataSet: _id.Low, _start, Process: (_id.Low << 8) + _start, ClusterVersion.First, Features: 0);
+        new ClusterId(1, 1), _id, DataSet: _id.Low, _start, Process: (_id.Low << 8) + _start, ClusterVersion.Highest,
+        Features: 0);
 
     public async ValueTask DisposeAsync() => await System.Terminate().WaitAsync(Timeout);
 

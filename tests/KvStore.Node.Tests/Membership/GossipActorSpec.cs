@@ -7,6 +7,7 @@ using KvStore.Node.Disk;
 using KvStore.Node.Gossip;
 using KvStore.Node.Links;
 using KvStore.Node.Settings;
+using KvStore.Storage.Vfs;
 using KvStore.Wire;
 
 namespace KvStore.Node.Tests.Membership;
@@ -51,6 +52,7 @@ public sealed class GossipActorSpec() : ActorSpec(TestNodes.ConfigOf(TestNodes.A
         settings = settings with { Timeouts = settings.Timeouts with { GossipInterval = gossipInterval } };
         var self = RingMember.Of(settings.Id, "127.0.0.1:4053");
         var ring = RingPlanner.Create(new ClusterId(1, 1), [RingMember.Of(Other, "127.0.0.1:1"), self], 64, replicas: 2);
+        NodeDisk.Get(Sys).Open(settings, new NodeStartup(NodeId.None) { FileSystem = new MemoryFileSystem() });
         var node = new NodeContext(
             settings, self, new NodeStart(1), NodeDisk.Get(Sys), new Peers("kv", settings.Id), new RemotingNetwork(Sys));
         node.Ring.Publish(ring);

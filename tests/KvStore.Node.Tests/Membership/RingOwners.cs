@@ -1,8 +1,11 @@
+using System.Collections.Immutable;
 using Akka.Actor;
 using Akka.Configuration;
 using KvStore.Core.Identity;
+using KvStore.Core.Membership;
 using KvStore.Core.Paxos;
 using KvStore.Core.Placement;
+using KvStore.Node.Gossip;
 using KvStore.Node.Membership;
 using KvStore.Node.RingOwner;
 using KvStore.Node.Settings;
@@ -117,6 +120,15 @@ internal sealed class RingOwners : IDisposable
             Restart();
         }
 
+        /// <summary>No node has hints, so a leaving one may go at once.</summary>
+        private CurrentDescriptions Drained()
+        {
+            var descriptions = new CurrentDescriptions();
+            descriptions.Publish(
+                all.First.Members.ToImmutableDictionary(member => member.Id, _ => new NodeDescription { IsDrained = true }));
+            return descriptions;
+        }
+
         public void Restart()
         {
             if (!Ref.IsNobody()) Ref.GracefulStop(Soon).Wait(Soon);
@@ -124,9 +136,7 @@ internal sealed class RingOwners : IDisposable
             Ref = _system.ActorOf(RingOwnerActor.Props(new RingOwnerContext(self, 1, this, Ring, Reachability)
             {
                 First = first,
-                // Otherwise a lone ring owner would raise the cluster version at an arbitrary time, between the epochs that a
-                // test counts.
-                Highest = ClusterVersion.First,
+                Descriptions = Drained(),
                 IsFounder = !all._lost.Contains(self.Id),
                 Seeds = () => first is null ? [PlaceOf(Id(1))] : [],
                 TickInterval = TimeSpan.FromMilliseconds(30),

@@ -20,7 +20,7 @@ public sealed class SeedsSpec() : ActorSpec(ConfigurationFactory.ParseString("""
     private static readonly NodeId Member = new(2, 2);
 
     private static readonly Ring WithoutMode =
-        RingPlanner.Create(new ClusterId(7, 7), [RingMember.Of(Member, "member:4053")], 64).Next(level: ClusterVersion.V5);
+        RingPlanner.Create(new ClusterId(7, 7), [RingMember.Of(Member, "member:4053")], 64).Next();
 
     [Fact]
     public void A_node_that_no_seed_answers_logs_it_at_a_low_rate()

@@ -22,17 +22,15 @@ public sealed class CommandMemorySpec
     private readonly LeaderGate _gate;
     private TimeSpan _now, _delay;
     private BucketUse? _use;
-    private bool _isCommitted, _isWithdrawn, _isAbandoned;
+    private bool _isWithdrawn, _isAbandoned;
 
     public CommandMemorySpec() => _gate = new LeaderGate(_node);
 
     [Fact]
-    public void A_write_whose_reply_exceeds_its_limit_changes_nothing_unless_it_is_committed()
+    public void A_write_whose_reply_exceeds_its_limit_changes_nothing()
     {
         Assert.InRange(Run(Small, "GETDEL", "k").Needs, ValueBytes, ValueBytes + 100);
         Assert.Equal(0, _node.Held);
-        _isCommitted = true;
-        Assert.True(Run(Small, "GETDEL", "k").HasChanged);
     }
 
     [Theory]
@@ -152,7 +150,7 @@ public sealed class CommandMemorySpec
         if (_isAbandoned) command.Abandon();
         if (_isWithdrawn) Assert.True(command.TryWithdraw());
         KeyValue?[] values = [words[0] == "SADD" ? KeyValue.Nothing : new KeyValue(true, new byte[ValueBytes], 0)];
-        var at = new CommandContext(1, 1, 1 << 20, () => _now + _delay) { IsCommitted = _isCommitted };
+        var at = new CommandContext(1, 1, 1 << 20, () => _now + _delay);
         var needs = ReplyShortage.In(command.Run(command.Keys, values, at).Answer)?.Bytes ?? 0;
         Assert.True(needs == 0 || values[0] is null, "a refused command has changed its key");
         return (command, needs, values[0] is not null);

@@ -79,6 +79,14 @@ public sealed class NodeSettingsSpec
         Assert.Equal(5, problem.Mistakes.Count);
     }
 
+    [Fact]
+    public void A_node_cannot_be_held_at_a_cluster_version_that_it_does_not_serve()
+    {
+        var problem = Assert.Throws<SettingsException>(() => Read($"{Alone}\nkv-store.node.max-cluster-version = 5"));
+
+        Assert.Contains("run the previous release", Assert.Single(problem.Mistakes), StringComparison.Ordinal);
+    }
+
     [Theory]
     [InlineData(
         "a node that is no member", "kv-store.node.id", "9a4be07d15c84f3eb26d7f809142c5d1",

@@ -203,7 +203,6 @@ internal sealed class MemoryTables : ITableSender
     {
         RingMember[] members = [new(new NodeId(1, 1), "node:4053", "", RingMember.DefaultWeight, RingMemberStatus.Valid)];
         var ring = RingPlanner.Create(new ClusterId(1, 1), members, Ring.MinPartitions, 3);
-        ring = new Ring(ring.Cluster, ring.Epoch, ring.Replicas, ring.Members, ring.Owners) { Level = ClusterVersion.V4 };
         Assert.Null(RingSteps.ChangeBucket(ring, TableBucket.CreationIn(ring.Buckets), out var next));
         return next!;
     }

@@ -172,7 +172,7 @@ public sealed class ImageMoveSpec : MovingPartitionTests
     [Fact]
     public void The_records_of_transactions_come_from_the_fill_and_not_from_the_image() => Run(async () =>
     {
-        var record = TransactionKeys.DecisionOf(new RequestId(1, 1));
+        var record = new BucketKey(TransactionKeys.Bucket, Key.Of("record"));
         foreach (var node in Staying.Append(Departing)) await StoreOn(node, record, counter: 1);
 
         await BeginLeave();
@@ -237,15 +237,6 @@ public sealed class ImageMoveSpec : MovingPartitionTests
 
         Assert.Equal(ExchangeEnd.Failed, await ended.Task);
     });
-
-    [Fact]
-    public void A_cluster_below_version_6_moves_keys_as_streams() => Run(async () =>
-    {
-        await BeginLeave();
-        await Moved();
-
-        Assert.Equal(0, ImageBytes);
-    }, version: ClusterVersion.V5);
 
     private sealed class FirstEnd : ReceiveActor
     {

@@ -56,10 +56,9 @@ public abstract class MovingPartitionTests : IDisposable
 
     private protected BucketKey KeyOf(int number) => new(BucketName.Default, Key.Of(NameOf(number)));
 
-    private protected void Run(Func<Task> test, string settings = "", int version = ClusterVersion.Highest)
+    private protected void Run(Func<Task> test, string settings = "")
     {
         Cluster = new SimulatedCluster(World, nodes: 4, settings);
-        for (var node = 0; node < Cluster.Count; node++) Cluster.Install(node, version);
         World.Run(async () =>
         {
             using var thrown = new BugExceptionMonitor();

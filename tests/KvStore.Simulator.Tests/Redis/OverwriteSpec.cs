@@ -2,7 +2,6 @@ using Akka.Actor;
 using KvStore.Core.Calls;
 using KvStore.Core.Causality;
 using KvStore.Core.Identity;
-using KvStore.Core.Placement;
 using KvStore.Core.Replication;
 using KvStore.Simulator.Machines;
 using KvStore.Simulator.Redis;
@@ -18,15 +17,12 @@ public sealed class OverwriteSpec
 {
     private ulong _sessions;
 
-    [Theory]
-    [InlineData(ClusterVersion.V5)]
-    [InlineData(ClusterVersion.V6)]
-    public void An_overwrite_replaces_what_its_leader_has_missed(int clusterVersion) => Run(
+    [Fact]
+    public void An_overwrite_replaces_what_its_leader_has_missed() => Run(
         nodes: 3,
         async (world, cluster) =>
         {
             var (client, keys) = await Elect(cluster, 16);
-            Assert.Equal(clusterVersion, cluster.Nodes.Ring(A)!.Level);
 
             foreach (var key in keys[..4]) await Plant(cluster, key, "old", B, C);
             await ExpectReplaced(cluster, client, keys[..4]);
@@ -45,8 +41,7 @@ public sealed class OverwriteSpec
             cluster.Nodes.Crash(C, CrashKind.Reset);
             await world.Delay(Second);
             await ExpectReplaced(cluster, client, keys[8..12]);
-        },
-        settings: $"kv-store.node.max-cluster-version = {clusterVersion}");
+        });
 
     [Fact]
     public void An_overwrite_takes_one_round_trip_while_its_leader_is_current() => Run(async (world, cluster) =>

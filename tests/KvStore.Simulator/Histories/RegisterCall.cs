@@ -14,7 +14,7 @@ internal sealed record RegisterCall(
     int Client, BucketKey Key, TimeSpan Sent, TimeSpan Done, RegisterCommand Command, RegisterOutcome? Outcome)
 {
     /// <summary>The value in the reply; null if it has none.</summary>
-    public RegisterValue? Value => Outcome switch
+    public VersionedData? Value => Outcome switch
     {
         RegisterOutcome.Done done => done.Value,
         RegisterOutcome.Mismatch mismatch => mismatch.Value,

@@ -53,9 +53,6 @@ internal sealed record Scenario(string Name, string Description, int Nodes, Func
     /// <summary>Whether clients also use strong keys.</summary>
     public bool HasStrongKeys { get; init; }
 
-    /// <summary>Whether the strong keys begin as registers, and are migrated.</summary>
-    public bool HasRegisters => HasStrongKeys && Level < ClusterVersion.V4;
-
     /// <summary>Whether the default bucket has fewer copies than the ring, so that it runs without elected leaders.</summary>
     public bool HasNoTerms { get; init; }
 
@@ -143,11 +140,6 @@ internal sealed record Scenario(string Name, string Description, int Nodes, Func
         },
         new("strong-pause", "strong keys are changed while nodes pause and resume", 3, Pauses) { HasStrongKeys = true },
         new("strong-outage", "strong keys are changed while all nodes lose power at once", 3, Outages) { HasStrongKeys = true },
-        new("strong-migration", "strong keys are migrated from registers while they are changed and nodes crash", 3, Crashes)
-        {
-            HasStrongKeys = true,
-            Level = ClusterVersion.Objects,
-        },
         new("pause", "nodes pause and resume", 3, Pauses),
         new("split", "network partitions repeatedly divide five nodes; sloppy quorums keep both sides available", 5, Splits)
         {

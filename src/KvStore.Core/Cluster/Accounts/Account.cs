@@ -34,8 +34,8 @@ internal sealed record Account(string Name, Rights Rights)
     /// <summary>Redis's <c>nopass</c>. For <c>default</c>, the <see cref="AnonymousLimits"/> decide instead.</summary>
     public bool AcceptsAnyPassword { get; init; }
 
-    /// <summary>Whether the account uses something that release 0.3.0 cannot store.</summary>
-    public bool NeedsVersion5 => Rights.Commands is not null || AcceptsAnyPassword || Passwords.Any(hash => hash.IsOfDigest);
+    /// <summary>Whether the account needs the trailing fields of its stored form.</summary>
+    public bool IsExtended => Rights.Commands is not null || AcceptsAnyPassword || Passwords.Any(hash => hash.IsOfDigest);
 
     public bool IsDefault => Name == DefaultName;
 

@@ -1,46 +1,22 @@
 using System.Collections.Immutable;
 using KvStore.Core.Identity;
-using KvStore.Core.Placement;
 
 namespace KvStore.Core.Buckets;
 
 /// <summary>
-/// The implicit buckets of the catalogue. From <see cref="ClusterVersion.Objects"/> on, each of <see cref="Databases.Names"/>
-/// that has no definition is an implicit bucket. It has the default bucket's settings, and counts as created when its name was
-/// last dropped or emptied.
+/// The implicit buckets of the catalogue. Each of <see cref="Databases.Names"/> that has no definition is an implicit bucket. It
+/// has the default bucket's settings, and counts as created when its name was last dropped or emptied.
 /// <para>Invariants: (1) the record of that last drop is never evicted; (2) a database loses keys only by being emptied or
 /// dropped.</para>
 /// </summary>
 public sealed partial class BucketCatalogue
 {
-    private readonly bool _hasDatabases;
-
-    private BucketCatalogue(
-        ImmutableArray<BucketDefinition> definitions, ImmutableArray<DroppedBucket> dropped, bool hasDatabases)
-        : this(definitions, dropped)
-    {
-        _hasDatabases = hasDatabases;
-        if (!hasDatabases) return;
-        // A cache in database 0 must not cost the other databases their keys.
-        var rules = _byName[BucketName.Default] with { MaxBytes = 0, WhenFull = WhenFull.Refuse, EvictBy = default };
-        Implicit =
-        [
-            .. Databases.Names.Where(name => !_byName.ContainsKey(name)).Select(
-                name => rules with { Name = name, CreatedAt = dropped.LastOrDefault(gone => gone.Name == name).DroppedAt }),
-        ];
-        foreach (var database in Implicit) _byName.Add(database.Name, database);
-    }
-
     /// <summary>
     /// The databases that <see cref="Find"/> returns although they are not in <see cref="Definitions"/>, ordered by number.
     /// </summary>
-    public ImmutableArray<BucketDefinition> Implicit { get; } = [];
+    public ImmutableArray<BucketDefinition> Implicit { get; }
 
     public bool IsImplicit(BucketName name) => Implicit.Any(database => database.Name == name);
-
-    /// <summary>Returns this catalogue as it appears in a ring of the given cluster version.</summary>
-    internal BucketCatalogue At(int clusterVersion) =>
-        clusterVersion >= ClusterVersion.Objects == _hasDatabases ? this : new(Definitions, Dropped, !_hasDatabases);
 
     /// <summary>
     /// Returns the implicit buckets whose existing keys, if any, would not be found under the settings after the change.
@@ -54,6 +30,17 @@ public sealed partial class BucketCatalogue
             (empty.Policy ?? database.Policy, empty.Placement ?? database.Placement) == (database.Policy, database.Placement),
         _ => true,
     });
+
+    private ImmutableArray<BucketDefinition> UndefinedDatabases()
+    {
+        // A cache in database 0 must not cost the other databases their keys.
+        var rules = _default with { MaxBytes = 0, WhenFull = WhenFull.Refuse, EvictBy = default };
+        return
+        [
+            .. Databases.Names.Where(name => !_byName.ContainsKey(name)).Select(
+                name => rules with { Name = name, CreatedAt = Dropped.LastOrDefault(gone => gone.Name == name).DroppedAt }),
+        ];
+    }
 
     private BucketRefusal? RefuseForDatabase(BucketChange change, DatabaseSet vacant)
     {
@@ -72,7 +59,7 @@ public sealed partial class BucketCatalogue
     private int OldestOf(ImmutableArray<DroppedBucket> dropped)
     {
         var oldest = 0;
-        while (_hasDatabases && DatabaseSet.All.Contains(dropped[oldest].Name)
+        while (DatabaseSet.All.Contains(dropped[oldest].Name)
             && dropped.Skip(oldest + 1).All(later => later.Name != dropped[oldest].Name))
             oldest++;
         return oldest;

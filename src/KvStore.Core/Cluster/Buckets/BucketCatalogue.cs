@@ -1,7 +1,6 @@
 using System.Collections.Immutable;
 using KvStore.Core.Coordination;
 using KvStore.Core.Identity;
-using KvStore.Core.Placement;
 
 namespace KvStore.Core.Buckets;
 
@@ -39,6 +38,8 @@ public sealed partial class BucketCatalogue
         HasStrong = definitions.Any(bucket => bucket.IsStrong);
         Require(_byName.ContainsKey(BucketName.Default), "There is a default bucket.");
         _default = _byName[BucketName.Default];
+        Implicit = UndefinedDatabases();
+        foreach (var database in Implicit) _byName.Add(database.Name, database);
     }
 
     /// <summary>Returns the catalogue of a new cluster, which contains only the default bucket.</summary>
@@ -58,12 +59,6 @@ public sealed partial class BucketCatalogue
 
     /// <summary>The buckets that have a size limit.</summary>
     internal ImmutableArray<BucketDefinition> Limited { get; }
-
-    /// <summary>The lowest cluster version that supports these buckets.</summary>
-    internal int Level =>
-        Definitions.Any(bucket => bucket.SplitBrainProtection || bucket.EvictBy != EvictionOrder.Lru) ? ClusterVersion.V6
-        : Definitions.Any(bucket => bucket.HasSizeSettings) ? ClusterVersion.V5
-        : Definitions.All(bucket => bucket.Placement == KeyPlacement.Key) ? ClusterVersion.First : ClusterVersion.Commands;
 
     /// <summary>Returns the bucket with this name, or null if none currently exists.</summary>
     public BucketDefinition? Find(BucketName name) =>
@@ -99,7 +94,7 @@ public sealed partial class BucketCatalogue
         // If even the oldest record is later than servedAt, records of other relevant drops may have been evicted.
         var areKnown = Dropped.Length < MaxDropped || Dropped[OldestOf(Dropped)].DroppedAt <= servedAt;
         // Each name costs range deletions in every partition. After all databases are emptied, the list of survivors is shorter.
-        if (areKnown && !(_hasDatabases && 2 * gone.Length > _byName.Count))
+        if (areKnown && 2 * gone.Length <= _byName.Count)
             return new GoneBuckets(gone, AllButThese: false);
         return new GoneBuckets([.. _byName.Keys.Where(name => Admits(name, servedAt)).Order()], AllButThese: true);
     }
@@ -131,7 +126,7 @@ public sealed partial class BucketCatalogue
             .OrderBy(bucket => bucket.Name).ToImmutableArray();
         if (definitions.Length > MaxBuckets)
             return Refusal(BucketProblem.TooMany, $"There are {MaxBuckets} buckets, which is the maximum.", "Drop one first.");
-        after = new BucketCatalogue(definitions, RecordDrops(gone, epoch), _hasDatabases);
+        after = new BucketCatalogue(definitions, RecordDrops(gone, epoch));
         return null;
     }
 
@@ -142,7 +137,7 @@ public sealed partial class BucketCatalogue
     /// <summary>Returns this catalogue with split-brain protection in all buckets that are not reserved.</summary>
     internal BucketCatalogue WithProtection() => new(
         [.. Definitions.Select(bucket => bucket.Name.IsReserved ? bucket : bucket with { SplitBrainProtection = true })],
-        Dropped, _hasDatabases);
+        Dropped);
 
     /// <summary>Returns the definition of the bucket after the change, or null if it has none.</summary>
     private BucketDefinition? DefinitionAfter(BucketChange change, RingEpoch epoch) => (change, Find(change.Name)) switch
@@ -179,7 +174,7 @@ public sealed partial class BucketCatalogue
 
     private ImmutableArray<BucketName> Emptied(BucketChange change) => change switch
     {
-        BucketChange.Empty { WithDatabases: true } when _hasDatabases => [change.Name, .. Databases.Names],
+        BucketChange.Empty { WithDatabases: true } => [change.Name, .. Databases.Names],
         BucketChange.Empty or BucketChange.Drop => [change.Name],
         _ => [],
     };

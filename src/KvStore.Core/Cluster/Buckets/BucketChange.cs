@@ -67,8 +67,8 @@ public abstract record BucketChange(BucketName Name)
         public bool WithDatabases { get; init; }
 
         /// <summary>
-        /// The new policy, for a full restore; null keeps the current one. It needs a <see cref="Placement"/> and cluster version
-        /// 6, and is refused if the bucket has a key. The bucket gets majority quorums, and no time to live or size limit.
+        /// The new policy, for a full restore; null keeps the current one. It needs a <see cref="Placement"/>, and is refused if
+        /// the bucket has a key. The bucket gets majority quorums, and no time to live or size limit.
         /// </summary>
         internal BucketPolicy? Policy { get; init; }
 

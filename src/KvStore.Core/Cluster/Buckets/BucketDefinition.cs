@@ -48,7 +48,7 @@ public sealed record BucketDefinition(
 
     internal bool HasSizeSettings => MaxBytes != 0 || WhenFull != WhenFull.Refuse;
 
-    /// <summary>Whether its keys are registers, not sibling sets.</summary>
+    /// <summary>Whether its keys are in the partition logs, and have one value each instead of siblings.</summary>
     public bool IsStrong => Policy == BucketPolicy.Strong;
 
     /// <summary>The rule for returning and superseding siblings; meaningless for a strong bucket.</summary>
@@ -75,7 +75,7 @@ public sealed record BucketDefinition(
         asked != 0 || DefaultTtl is not { } ttl ? asked : wallMilliseconds + (long)ttl.TotalMilliseconds;
 
     /// <summary>Validates a request against this bucket and determines its quorum.</summary>
-    /// <param name="asRegister">Whether the request operates on a register instead of a sibling set.</param>
+    /// <param name="asRegister">Whether the request is one on a strong key.</param>
     /// <param name="asked">The requested quorum; null for the bucket's default.</param>
     /// <param name="quorum">The quorum to use.</param>
     /// <param name="error">The error message if the request is invalid.</param>
@@ -87,8 +87,8 @@ public sealed record BucketDefinition(
         if (asRegister != IsStrong)
         {
             error = IsStrong
-                ? $"Bucket '{Name}' is strong: its keys are registers, without siblings and contexts. Nothing was done."
-                : $"Bucket '{Name}' is not strong: its keys are not registers. Nothing was done.";
+                ? $"Bucket '{Name}' is strong: its keys have versions, not siblings and contexts. Nothing was done."
+                : $"Bucket '{Name}' is not strong: its keys have siblings and contexts, not versions. Nothing was done.";
         }
 
         return error is null;

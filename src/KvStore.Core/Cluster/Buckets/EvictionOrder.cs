@@ -1,6 +1,6 @@
 namespace KvStore.Core.Buckets;
 
-/// <summary>Which keys a full bucket evicts first. Any order but the default needs cluster version 6.</summary>
+/// <summary>Which keys a full bucket evicts first.</summary>
 internal enum EvictionOrder : byte
 {
     /// <summary>The least recently used.</summary>

@@ -52,9 +52,7 @@ internal sealed record ClusterTime
     public long Correct(long wall, long now) =>
         Median?.OffsetOf(wall, now) is { } offset && Math.Abs(offset) > Allowed ? wall - offset : wall;
 
-    /// <summary>
-    /// Records the stamp of a peer's message. A peer that sends none runs an older release, and its clock is unknown.
-    /// </summary>
+    /// <summary>Records the stamp of a peer's message. The clock of a peer that sends none is unknown.</summary>
     public ClusterTime With(NodeId peer, ClockStamp? stamp, long now)
     {
         if (stamp is null) return Knows(peer) ? this with { Readings = Readings.Remove(peer) } : this;

@@ -1,8 +1,8 @@
 namespace KvStore.Core.Gossip;
 
 /// <summary>
-/// How far a node's data directory has durably advanced. Heartbeats carry it from cluster version 6, and peers show it to the
-/// node at each handshake. A directory that lacks a position of its own has gone back in time.
+/// How far a node's data directory has durably advanced. Heartbeats carry it, and peers show it to the node at each handshake. A
+/// directory that lacks a position of its own has gone back in time.
 /// </summary>
 /// <param name="DataSet">The id of the data set.</param>
 /// <param name="Start">The start number.</param>

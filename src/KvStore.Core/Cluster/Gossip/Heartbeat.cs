@@ -24,7 +24,7 @@ internal sealed record Heartbeat(
     /// <summary>The node's supported cluster version and client addresses.</summary>
     public NodeDescription Description { get; init; } = NodeDescription.None;
 
-    /// <summary>How far its data is synced, from cluster version 6.</summary>
+    /// <summary>How far its data is synced.</summary>
     public DataPosition? Position { get; init; }
 
     /// <summary>The version of this heartbeat.</summary>

@@ -28,16 +28,16 @@ public sealed record NodeDescription
     /// <summary>The advertised HOST:PORT of its Redis Cluster port, or empty.</summary>
     public string RedisCluster { get; init; } = "";
 
-    /// <summary>Its copies that are not intact, from cluster version 5.</summary>
+    /// <summary>Its copies that are not intact.</summary>
     internal CopyReport Copies { get; init; }
 
-    /// <summary>Whether its readiness check fails, from cluster version 5.</summary>
+    /// <summary>Whether its readiness check fails.</summary>
     internal bool IsUnready { get; init; }
 
     /// <summary>Reported while membership is automatic, or a bucket evicts.</summary>
     internal DiskUse? Disk { get; init; }
 
-    /// <summary>The id of its data set, from cluster version 5; otherwise 0.</summary>
+    /// <summary>The id of its data set; otherwise 0.</summary>
     internal ulong DataSet { get; init; }
 
     /// <summary>The nodes for which it has a backlog of hints; at most <see cref="Ring.MaxMembers"/>.</summary>

@@ -16,7 +16,7 @@ internal readonly record struct StorageHealth(TimeSpan WriteDelay, TimeSpan Read
     /// </summary>
     public TimeSpan RecentWrite { get; init; }
 
-    /// <summary>Whether the node is healing damaged data. Never set below cluster version 5.</summary>
+    /// <summary>Whether the node is healing damaged data.</summary>
     public bool IsDamaged { get; init; }
 
     public TimeSpan Delay => WriteDelay > ReadDelay ? WriteDelay : ReadDelay;

@@ -35,6 +35,9 @@ internal sealed class PeerLink<TAsk>(
     private PeerIdentity? _peer;
     private RivalProcess? _rival;
     private ulong _lastBatch;
+
+    /// <summary>The process that <see cref="RefusePeer"/> has refused.</summary>
+    private (ulong Process, string Reason)? _refused;
     private State _state = State.Handshake;
     private TimeSpan _handshakeSince;
     private bool _isFlushScheduled;
@@ -157,10 +160,8 @@ internal sealed class PeerLink<TAsk>(
             return false;
         }
 
-        // From this version on, only a welcome shows that the peer has checked its last position. Recording a restored copy
-        // before that would lock out the current directory.
-        if (clusterVersion < ClusterVersion.V6)
-            _starts.Admit(other.Node, other.DataSet, other.Start, other.Process);
+        // Only a welcome records the start, because it shows that the peer has checked its last position. Recording a restored
+        // copy now would lock out the current directory.
         var isRepeated = _state == State.Handshake && _peer?.Process == other.Process;
         SetPeer(other, now, effects);
         effects.Add(new LinkEffect<TAsk>.Welcome());
@@ -202,6 +203,15 @@ internal sealed class PeerLink<TAsk>(
             effects.Add(new LinkEffect<TAsk>.Rejected(reason));
     }
 
+    /// <summary>Closes the link, and refuses the peer's present process for a reason that its handshake has not shown.</summary>
+    public void RefusePeer(string reason, List<LinkEffect<TAsk>> effects)
+    {
+        if (_peer is null)
+            return;
+        _refused = (_peer.Process, reason);
+        Close(reason, effects);
+    }
+
     /// <summary>
     /// Restarts the handshake because the peer does not know this process. The messages that were sent to it are lost.
     /// </summary>
@@ -236,7 +246,9 @@ internal sealed class PeerLink<TAsk>(
     /// </summary>
     public bool OnBatch(LinkBatch batch, TimeSpan now, List<LinkItem> accepted, List<LinkEffect<TAsk>> effects)
     {
-        if (_peer is null || batch.Process != _peer.Process || batch.To != self.Process)
+        // A refused process is asked for its identity too, so that the reply to its hello tells it the reason.
+        var isFromPeer = batch.Process == _peer?.Process && batch.Process != _refused?.Process;
+        if (!isFromPeer || batch.To != self.Process)
         {
             if (!_identityRequested)
                 effects.Add(new LinkEffect<TAsk>.RequestIdentity());
@@ -333,6 +345,12 @@ internal sealed class PeerLink<TAsk>(
         if (other.Cluster != self.Cluster)
             return $"node {self.Node} is in cluster {self.Cluster}, node {other.Node} in {other.Cluster}: "
                 + "two clusters never merge";
+        if (!ClusterVersion.IsServed(other.MaxClusterVersion))
+            return $"node {other.Node} supports cluster version {other.MaxClusterVersion} at most, and node {self.Node} needs "
+                + $"version {ClusterVersion.Lowest} or higher. Stop the first, and start it with the release of the second, "
+                + "without kv-store.node.max-cluster-version";
+        if (_refused is { } refused && refused.Process == other.Process)
+            return refused.Reason;
         if (other.MaxClusterVersion < clusterVersion)
             return $"the cluster version is {clusterVersion}, and node {other.Node} supports version {other.MaxClusterVersion} "
                 + "at most: it runs an older release. Update it";

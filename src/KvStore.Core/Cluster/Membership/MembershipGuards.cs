@@ -42,14 +42,6 @@ internal static class MembershipGuards
 
     public static string? ForbidsLeaving(RingPlan plan, Func<NodeId, bool> isReachable)
     {
-        // The migration of strong keys assumes that no partition moves.
-        if (plan.Base.IsMigrating)
-            return "the cluster is being upgraded.";
-
-        // The cluster serves no request until its version has risen, which it could not do before this change has ended.
-        if (!VersionGate.IsOpen(plan.Base))
-            return "the cluster is being upgraded.";
-
         // A move waits for its sources and receivers. The change could stall, and would block other changes meanwhile.
         if (plan.Base.Members.FirstOrDefault(member => !isReachable(member.Id)) is { } missing)
             return $"node {missing.Id.Short()} is unreachable. Start it.";
@@ -207,10 +199,7 @@ internal static class MembershipGuards
     {
         if (!facts.Ring.IsAutomatic) return null;
 
-        // During an upgrade, a seed of an earlier release drops the report when it relays the request. If the report were
-        // required then, no node could join or replace a lost one through that seed.
-        if (applicant.Disk is not { } disk)
-            return facts.Ring.Level >= ClusterVersion.V6 ? "it has not reported its free space." : null;
+        if (applicant.Disk is not { } disk) return "it has not reported its free space.";
         var sources = facts.Ring.Members.Where(member => member.Status == RingMemberStatus.Valid);
         var bytes = partitions * sources.Select(member => PartitionBytes(facts, member.Id)).DefaultIfEmpty().Max();
         var needed = NeededOnNewDisk(bytes);

@@ -29,8 +29,7 @@ internal sealed class MembershipPolicy
     private MembershipPolicy(MembershipFacts facts) => (_facts, _ring, _missing) = (facts, facts.Ring, [.. facts.Missing]);
 
     private string? WhyNoChange =>
-        _ring.IsMigrating ? "strong keys are being migrated."
-        : _ring.IsAutomatic ? null
+        _ring.IsAutomatic ? null
         : _ring.IsChanging ? "another change of the ring is in progress."
         : _facts.HasStagedChange ? "another change is staged on this node. Run kv plan and kv commit here, or kv clear."
         : null;

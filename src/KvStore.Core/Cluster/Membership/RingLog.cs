@@ -5,7 +5,7 @@ using KvStore.Core.Placement;
 namespace KvStore.Core.Membership;
 
 /// <summary>
-/// One node's copy of the log of rings. Each epoch's ring is decided by a separate Paxos register, whose voters are the members
+/// One node's copy of the log of rings. Each epoch's ring is decided by a separate Paxos instance, whose voters are the members
 /// of the previous ring. Any node can then learn the decided ring from any other. Only the current ring and the vote on the next
 /// one are stored, because no node needs an older ring.
 /// <para>Owned by the ring actor; not thread-safe. Data reads and writes never wait for it.</para>
@@ -155,6 +155,14 @@ internal sealed class RingLog
             return;
         }
 
+        // This node's data was converted, and the sender's was not. Adopting its ring would lower the cluster version. A sender
+        // that is only behind learns the current ring as usual.
+        if (RingIn(message) is { } old && !ClusterVersion.IsServed(old) && old.Epoch >= Epoch)
+        {
+            effects.Add(new RingLogEffect.OldRingSeen(from, old));
+            return;
+        }
+
         switch (message)
         {
             case RingLogMessage.Prepare prepare when MayVote(prepare.Slot):
@@ -193,6 +201,10 @@ internal sealed class RingLog
         if (epoch > Epoch)
             effects.Add(new RingLogEffect.Send(from, new RingLogMessage.Behind(Cluster, Epoch)));
     }
+
+    /// <summary>Requests a peer's ring whatever its epoch, because a handshake does not show the ring's version.</summary>
+    public void CheckRingOf(NodeId peer, List<RingLogEffect> effects) =>
+        effects.Add(new RingLogEffect.Send(peer, new RingLogMessage.Behind(Cluster, RingEpoch.None)));
 
     /// <summary>Handles the expiry of a requested timer.</summary>
     public void OnTimer(int number, List<RingLogEffect> effects)

@@ -35,6 +35,12 @@ internal abstract record RingLogEffect
     /// </summary>
     public sealed record Outgrown(Ring Ring) : RingLogEffect;
 
+    /// <summary>
+    /// A node has a ring that this release does not serve, and will not learn a later one from this node. A member refuses that
+    /// node, and a joining node stops.
+    /// </summary>
+    public sealed record OldRingSeen(NodeId From, Ring Ring) : RingLogEffect;
+
     /// <summary>Call <see cref="RingLog.OnTimer"/> with this number after the delay.</summary>
     public sealed record StartTimer(int Number, TimeSpan Delay) : RingLogEffect;
 

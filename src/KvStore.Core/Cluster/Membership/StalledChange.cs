@@ -19,7 +19,7 @@ internal static class StalledChange
         // A change can be faster than gossip and failure detection, so the absence of a backlog must be confirmed.
         var leavers = ring.Members.Where(member => member.Status == RingMemberStatus.Leaving && !isMissing(member.Id));
         var areDrained = leavers.All(member => descriptionOf(member.Id) is { IsDrained: true });
-        if (ring.Level >= ClusterVersion.V6 && !areDrained) return false;
+        if (!areDrained) return false;
 
         // The risk of the lost members alone was accepted with the plan.
         if (!ring.Members.Any(member => !ring.IsLost(member.Id) && isMissing(member.Id))) return true;
@@ -38,13 +38,9 @@ internal static class StalledChange
         var down = ring.Members.Select(member => member.Id).Where(node => !ring.IsLost(node) && !isReachable(node)).ToList();
         if (down.Count == 0)
         {
-            if (descriptionOf is not null && RingSteps.CanSettle(ring) && LeaverWithHints(ring, descriptionOf) is { } leaver)
-                return $"The change ends when node {leaver.Id.Short()} has delivered its hints. See kv hints.";
-            return LostMembers.BlocksStrongKeys(ring)
-                ? "The change cannot end: strong keys have lost a majority of their copies. "
-                    + "Drop the strong buckets with kv bucket drop, and restore them from a backup when the change has ended. "
-                    + "If one cannot be dropped, such as that of the tables, restore the backup into a new cluster."
-                : null;
+            var leaver = descriptionOf is not null && RingSteps.CanSettle(ring) ? LeaverWithHints(ring, descriptionOf) : null;
+            return leaver is null ? null
+                : $"The change ends when node {leaver.Id.Short()} has delivered its hints. See kv hints.";
         }
 
         var cause = $"The change may be waiting for unreachable nodes: {Names(down)}. It continues when they are back.";

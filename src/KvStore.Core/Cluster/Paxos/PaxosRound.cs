@@ -23,7 +23,7 @@ internal enum RoundStage
 }
 
 /// <summary>
-/// Counts the votes of one ballot for one register. Ignores late and duplicate replies, and those of other ballots or non-voters.
+/// Counts the votes of one ballot for one decision. Ignores late and duplicate replies, and those of other ballots or non-voters.
 /// Not thread-safe.
 /// <para>Invariants: (1) each node's vote counts once; (2) votes of phase 1 do not count in phase 2; (3) <see cref="Value"/> is
 /// the value of the highest ballot that any of the promising majority has accepted; (4) time alone never ends a round, so a vote
@@ -34,7 +34,6 @@ internal sealed class PaxosRound<TValue>(Ballot ballot, Electorate electorate)
 {
     private readonly HashSet<NodeId> _votes = [];
     private readonly HashSet<NodeId> _rejections = [];
-    private readonly HashSet<Ballot> _acceptedAt = [];
     private bool _isRejected;
 
     public Ballot Ballot { get; } = ballot;
@@ -49,11 +48,6 @@ internal sealed class PaxosRound<TValue>(Ballot ballot, Electorate electorate)
 
     /// <summary>The highest ballot seen, for the next attempt.</summary>
     public Ballot Highest { get; private set; } = ballot;
-
-    /// <summary>
-    /// Whether the promising majority all hold the same value. It is then already chosen, and a read needs no phase 2.
-    /// </summary>
-    public bool IsUnanimous => _acceptedAt.Count == 1;
 
     /// <summary>Whether an acceptor has promised another proposer's higher ballot.</summary>
     public bool HasRival => Highest > Ballot;
@@ -109,16 +103,6 @@ internal sealed class PaxosRound<TValue>(Ballot ballot, Electorate electorate)
             _rejections.Clear();
     }
 
-    /// <summary>An acceptor is busy or unreachable: it will not vote unless the message is repeated.</summary>
-    public void OnRefused(NodeId from)
-    {
-        if (Stage is not (RoundStage.Preparing or RoundStage.Accepting) || !Missing.Contains(from))
-            return;
-        _rejections.Add(from);
-        if (electorate.IsBlockedBy(_rejections))
-            Stage = RoundStage.Lost;
-    }
-
     /// <summary>Begins phase 2, after the proposer has derived its value from <see cref="Value"/>.</summary>
     public void BeginAccept()
     {
@@ -132,7 +116,6 @@ internal sealed class PaxosRound<TValue>(Ballot ballot, Electorate electorate)
     {
         if (!_votes.Add(from))
             return;
-        _acceptedAt.Add(promised.AcceptedAt);
         if (promised.AcceptedAt > ValueAt)
         {
             ValueAt = promised.AcceptedAt;

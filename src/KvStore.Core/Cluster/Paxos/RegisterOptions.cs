@@ -1,6 +1,6 @@
 namespace KvStore.Core.Paxos;
 
-/// <summary>Timing of rounds on registers and on the ring log.</summary>
+/// <summary>The timing of the rounds of the ring log.</summary>
 internal sealed record RegisterOptions
 {
     /// <summary>The time after which a round resends its message to the acceptors that have not voted.</summary>
@@ -11,9 +11,6 @@ internal sealed record RegisterOptions
 
     /// <summary>The longest pause between rounds.</summary>
     public TimeSpan BackoffMax { get; init; } = TimeSpan.FromMilliseconds(500);
-
-    /// <summary>Returns the additional timeout of a round that carries this value, since each resend carries all of it.</summary>
-    public TimeSpan TransferTime(ReadOnlyMemory<byte>? value) => RoundTimeout / 2 * ((value?.Length ?? 0) >> 20);
 
     /// <summary>Returns the exponential backoff before attempt <paramref name="attempt"/>, jittered down to half.</summary>
     public TimeSpan Backoff(int attempt, ulong random)

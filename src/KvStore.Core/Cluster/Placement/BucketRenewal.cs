@@ -39,13 +39,8 @@ internal static class BucketRenewal
     }
 
     /// <summary>Returns why the members cannot show that a bucket stays empty until the change, or null if they can.</summary>
-    public static string? ProblemOf(Ring ring, IReadOnlyCollection<NodeId> absent)
+    public static string? ProblemOf(IReadOnlyCollection<NodeId> absent)
     {
-        // Without a pause, a client could write between the count and the change.
-        if (ring.Level < ClusterVersion.V6)
-            return "Another policy, N or placement of a database needs cluster version 6. Nothing was changed. "
-                + "Update all nodes; see kv status.";
-
         // A request with W = 1 is acknowledged by a single node, which knows nothing of the pause.
         if (absent.Count == 0) return null;
         var names = string.Join(", ", absent.Select(node => node.Short()));

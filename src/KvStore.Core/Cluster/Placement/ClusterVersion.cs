@@ -39,8 +39,8 @@ internal static class ClusterVersion
     /// </summary>
     public const int V7 = 7;
 
-    /// <summary>The lowest version at which this release serves requests (<see cref="VersionGate"/>).</summary>
-    public const int Lowest = V5;
+    /// <summary>The lowest version that this release serves. Older data is converted before a node opens it.</summary>
+    public const int Lowest = V6;
 
     /// <summary>The version of the previous release, from which a rolling upgrade starts.</summary>
     public const int Previous = V6;
@@ -53,4 +53,15 @@ internal static class ClusterVersion
 
     /// <summary>The upper limit for all future versions.</summary>
     public const int Most = ushort.MaxValue;
+
+    /// <summary>Whether this release can work with a peer or a cluster that is at this version, or limited to it.</summary>
+    public static bool IsServed(int version) => version >= Lowest;
+
+    /// <summary>Whether this release can work with a ring. An earlier release may have left it half converted.</summary>
+    public static bool IsServed(Ring ring) => IsServed(ring.Level) && ring.StrongEpochs.Migration.IsNone;
+
+    /// <summary>Returns a clause that says why a ring is not served.</summary>
+    public static string WhyNotServed(Ring ring) => IsServed(ring.Level)
+        ? "its strong keys are still being migrated"
+        : $"its cluster version is {ring.Level}, and this release needs version {Lowest} or higher";
 }

@@ -27,8 +27,7 @@ internal sealed record CopyCoverage(BucketName Bucket, IReadOnlyList<PartitionId
     private static CopyCoverage Of(Ring ring, BucketDefinition bucket, IReadOnlyDictionary<NodeId, IReadOnlySet<int>> copies)
     {
         List<PartitionId> missing = [], unsure = [];
-        var isInLog = bucket.IsStrong && ring.LogsSince is not null && !ring.IsMigratingBucket(bucket);
-        var written = isInLog ? Quorum.OfMajorities(ring.Replicas, sloppy: false) : bucket.Quorum;
+        var written = bucket.IsStrong ? Quorum.OfMajorities(ring.Replicas, sloppy: false) : bucket.Quorum;
         foreach (var partition in PartitionsOf(ring, bucket))
         {
             var list = ring.PreferenceList(partition, written.N);
@@ -40,11 +39,15 @@ internal sealed record CopyCoverage(BucketName Bucket, IReadOnlyList<PartitionId
             if (missingPrimaries == list.Primaries.Length) missing.Add(partition);
             else if (missingPrimaries + fallbacks >= quorum.W && missingPrimaries >= quorum.PW) unsure.Add(partition);
             // The logs decide the transactions of every bucket.
-            else if (ring.Level >= ClusterVersion.V5 && ring.PreferenceList(partition, ring.Replicas).Primaries is var members
-                && members.Count(node => Lacks(node, partition)) > members.Length / 2)
-                unsure.Add(partition);
+            else if (LacksMostOfLog(partition)) unsure.Add(partition);
         }
         return new CopyCoverage(bucket.Name, missing, unsure);
+
+        bool LacksMostOfLog(PartitionId partition)
+        {
+            var members = ring.PreferenceList(partition, ring.Replicas).Primaries;
+            return members.Count(node => Lacks(node, partition)) > members.Length / 2;
+        }
 
         bool Lacks(NodeId node, PartitionId partition) =>
             !copies.TryGetValue(node, out var complete) || !complete.Contains(partition.Value);

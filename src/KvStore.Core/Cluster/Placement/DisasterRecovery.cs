@@ -90,9 +90,9 @@ internal static class DisasterRecovery
         return resumed.With(epoch, survivors, resumed.Owners, resumed.NextOwners, [.. phases]);
     }
 
-    /// <summary>Like <see cref="Recover"/>, and rewinds all logs if that is possible.</summary>
+    /// <summary>Like <see cref="Recover"/>, and rewinds all logs.</summary>
     public static Ring RecoverAtRisk(Ring ring, IReadOnlySet<NodeId> lost) =>
-        CanRewind(ring) ? LogRewinds.Rewind(ring, Recover(ring, lost), [.. ring.Partitions]) : Recover(ring, lost);
+        LogRewinds.Rewind(ring, Recover(ring, lost), [.. ring.Partitions]);
 
     /// <summary>
     /// Returns the ring that an operator's command produces. Logs without strong data hold only the decisions of transactions,
@@ -101,12 +101,9 @@ internal static class DisasterRecovery
     public static Ring After(Ring ring, IReadOnlySet<NodeId> lost, bool acceptsRisk)
     {
         var recovered = Recover(ring, lost);
-        var rewinds = ring.Buckets.HasStrong ? acceptsRisk : !KeepsStrongKeys(ring, recovered, ring.Replicas);
+        var rewinds = ring.Buckets.HasStrong ? acceptsRisk : !KeepsStrongKeys(ring, recovered);
         return rewinds ? RecoverAtRisk(ring, lost) : recovered;
     }
-
-    /// <summary>Whether there are logs, and all strong data is in them.</summary>
-    public static bool CanRewind(Ring ring) => ring.LogsSince is not null && !ring.IsMigrating;
 
     /// <summary>Tells an operator what a ring's rewind may cost. Empty unless this ring begins one.</summary>
     public static IEnumerable<string> ConsequencesOfRewind(Ring ring)
@@ -133,14 +130,14 @@ internal static class DisasterRecovery
                 == RingRefusal.NoSurvivingPrimary);
 
     /// <summary>
-    /// Whether strong keys with this many copies stay linearizable: in each partition, no new acceptor votes, and every majority
-    /// after the recovery intersects every majority before it.
+    /// Whether strong keys stay linearizable: in each partition, no new member votes, and every majority after the recovery
+    /// intersects every majority before it.
     /// </summary>
-    public static bool KeepsStrongKeys(Ring before, Ring after, int copies) =>
+    public static bool KeepsStrongKeys(Ring before, Ring after) =>
         !after.IsChanging && before.Partitions.All(partition =>
         {
-            var (old, next) =
-                (before.PreferenceList(partition, copies).Primaries, after.PreferenceList(partition, copies).Primaries);
+            var old = before.PreferenceList(partition, before.Replicas).Primaries;
+            var next = after.PreferenceList(partition, before.Replicas).Primaries;
             return next.All(old.Contains) && (old.Length / 2 + 1) + (next.Length / 2 + 1) > old.Length;
         });
 

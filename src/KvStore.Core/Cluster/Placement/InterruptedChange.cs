@@ -76,9 +76,7 @@ internal static class InterruptedChange
             return new Attempt(RingRefusal.NoSurvivingPrimary, null);
         if (ring.HasSites && !SiteRules.StaysInTwoSites(next))
             return new Attempt(RingRefusal.OneSite, null);
-        if (LostMembers.WithRewinds(ring, next) is not { } rewound)
-            return new Attempt(RingRefusal.StrongKeysLost, null);
-        next = rewound;
+        next = LostMembers.WithRewinds(ring, next);
         var finished = next.With(
             next.Epoch, next.Members, next.Owners, next.NextOwners,
             [.. next.Phases.Select(phase => phase == MovePhase.None ? phase : MovePhase.Done)]);

@@ -4,7 +4,7 @@ using KvStore.Core.Identity;
 namespace KvStore.Core.Placement;
 
 /// <summary>
-/// The ring's record of rewinds, from cluster version 5. In a rewind, an operator lets logs continue without a majority of their
+/// The ring's record of rewinds. In a rewind, an operator lets logs continue without a majority of their
 /// members, so their last batches may be lost. docs/internals/rewinds.md describes what follows. Immutable.
 /// </summary>
 internal sealed class LogRewinds : IEquatable<LogRewinds>
@@ -46,7 +46,7 @@ internal sealed class LogRewinds : IEquatable<LogRewinds>
             after.Cluster, after.Epoch, after.Replicas, after.Members, after.Owners, after.NextOwners, after.Phases,
             after.Removed, after.Buckets)
         {
-            Level = Math.Max(after.Level, ClusterVersion.V5),
+            Level = after.Level,
             StrongEpochs = after.StrongEpochs with { Rewinds = new LogRewinds(before.Rewinds.Count + 1, [.. kept, .. added]) },
             Accounts = after.Accounts,
             Membership = after.Membership,

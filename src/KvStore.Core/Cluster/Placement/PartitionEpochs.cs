@@ -32,7 +32,7 @@ internal static class PartitionEpochs
         epoch == fence || ring.OldestLike(partition, epoch) == ring.OldestLike(partition, fence) ? fence : epoch;
 
     private static bool ChangesOnlyPlacement(Ring before, Ring after) =>
-        before.Level >= ClusterVersion.V5 && after.Level == before.Level && after.Epoch == before.Epoch.Next()
+        after.Level == before.Level && after.Epoch == before.Epoch.Next()
         && after.StrongEpochs == before.StrongEpochs && after.Buckets.IsSameAs(before.Buckets)
         && after.Accounts.IsSameAs(before.Accounts) && CopiesIn(after) == CopiesIn(before)
         && !(after.Members.SequenceEqual(before.Members) && after.Owners.SequenceEqual(before.Owners)

@@ -50,9 +50,8 @@ internal sealed record PartitionMove(
     /// Returns each N below the ring's that a quorum bucket has. Such a bucket uses a prefix of the primaries, which needs its
     /// own fills. The result can only grow during a ring change, so the planned sources remain.
     /// </summary>
-    public static IEnumerable<int> PrefixLengths(Ring ring) => ring.Level < ClusterVersion.V5
-        ? []
-        : ring.Buckets.Definitions.Select(ring.CopiesOf).Where(n => n < ring.Replicas).Distinct().Order();
+    public static IEnumerable<int> PrefixLengths(Ring ring) =>
+        ring.Buckets.Definitions.Select(ring.CopiesOf).Where(n => n < ring.Replicas).Distinct().Order();
 
     /// <summary>Returns the fills from one set of primaries to another, or null if the sets are equal.</summary>
     private static IEnumerable<ReplicaFill>? FillsOf(Ring ring, ImmutableArray<NodeId> old, ImmutableArray<NodeId> next)

@@ -3,6 +3,7 @@ using KvStore.Core.Accounts;
 using KvStore.Core.Buckets;
 using KvStore.Core.Coordination;
 using KvStore.Core.Identity;
+using KvStore.Core.RollingUpgrade;
 
 namespace KvStore.Core.Placement;
 
@@ -34,7 +35,7 @@ public sealed class Ring
     private readonly int _distinctOwners;
     private readonly int _distinctNextOwners;
     private readonly PreferenceList?[]?[] _lists = new PreferenceList?[]?[MaxReplicas + 1];
-    private readonly int _clusterVersion = ClusterVersion.First;
+    private readonly int _clusterVersion = ClusterVersion.Highest;
     private ImmutableArray<RingEpoch> _partitionEpochs = [];
     private ImmutableArray<RingEpoch> _waitingSince = [];
     private ImmutableArray<ulong>? _identity;
@@ -63,7 +64,7 @@ public sealed class Ring
         NextOwners = nextOwners.IsDefault || nextOwners.SequenceEqual(owners) ? owners : nextOwners;
         Phases = phases.IsDefault ? [.. new MovePhase[owners.Length]] : phases;
         Removed = removed.IsDefault ? [] : removed;
-        Buckets = buckets?.At(ClusterVersion.First) ?? BucketCatalogue.New(replicas);
+        Buckets = buckets ?? BucketCatalogue.New(replicas);
         RingShape.Check(this);
         _byId = Members.ToDictionary(member => member.Id);
         _racks = Members.ToDictionary(member => member.Id, member => member.Rack);
@@ -95,7 +96,7 @@ public sealed class Ring
     public ImmutableArray<NodeId> Removed { get; }
 
     /// <summary>The agreed bucket definitions.</summary>
-    public BucketCatalogue Buckets { get; private init; }
+    public BucketCatalogue Buckets { get; }
 
     /// <summary>
     /// The <see cref="ClusterVersion"/> that all members support, which determines what they may store, send and offer. It never
@@ -105,15 +106,11 @@ public sealed class Ring
     public int Level
     {
         get => _clusterVersion;
-        init => (_clusterVersion, Buckets) = (RingShape.CheckClusterVersion(value), Buckets.At(value));
+        init => _clusterVersion = RingShape.CheckClusterVersion(value);
     }
 
-    /// <summary>
-    /// The epoch from which the cluster has had partition logs without interruption, or null if it has none. Older logs are void.
-    /// At cluster version 4, they need a strong bucket. Later they are permanent, because they decide transactions.
-    /// </summary>
-    internal RingEpoch? LogsSince =>
-        _clusterVersion >= (Buckets.HasStrong ? ClusterVersion.V4 : ClusterVersion.V5) ? StrongEpochs.FirstBucket : null;
+    /// <summary>The epoch in which the cluster's partition logs began. A log of another epoch is void.</summary>
+    internal RingEpoch LogsSince => StrongEpochs.FirstBucket;
 
     internal StrongEpochs StrongEpochs { get; init; }
 
@@ -122,29 +119,25 @@ public sealed class Ring
     /// <summary>Whether a rewind or a physical restore has made the logs continue above a floor.</summary>
     internal bool HasLogFloors => Rewinds.Count > 0 || !StrongEpochs.Restored.IsNone;
 
-    /// <summary>The accounts and revoked certificates, from cluster version 4. A client's copy of the ring has none.</summary>
+    /// <summary>The accounts and revoked certificates. A client's copy of the ring has none.</summary>
     internal AccountCatalogue Accounts { get; init; } = AccountCatalogue.Empty;
 
-    /// <summary>Stored from cluster version 5.</summary>
     internal MembershipMode Membership { get; init; }
 
     /// <summary>Whether nodes join and are removed without an operator.</summary>
     internal bool IsAutomatic => Membership == MembershipMode.Automatic;
 
-    /// <summary>
-    /// The sites as last chosen, from cluster version 5. Null if none ever were, so that a node's setting still applies.
-    /// </summary>
+    /// <summary>The sites as last chosen. Null if none ever were, so that a node's setting still applies.</summary>
     internal ImmutableArray<string>? ChosenSites { get; init; }
 
     /// <summary>
     /// The data sets that identify the cluster: see <see cref="ClusterIdentity"/>. Empty until the ring first changes, and null
-    /// if the cluster was founded below cluster version 6.
+    /// if the cluster was founded without an identity.
     /// </summary>
     internal ImmutableArray<ulong>? Identity { get => _identity; init => _identity = value; }
 
     /// <summary>
-    /// The buckets in which no write is acknowledged, from cluster version 6: see <see cref="BucketRenewal"/>. No later ring
-    /// inherits them.
+    /// The buckets in which no write is acknowledged: see <see cref="BucketRenewal"/>. No later ring inherits them.
     /// </summary>
     internal ImmutableArray<BucketName> Paused { get => _paused; init => _paused = value; }
 
@@ -159,14 +152,8 @@ public sealed class Ring
     /// <summary>Returns a member's site. It is empty for any other node, and in a ring without sites.</summary>
     internal string SiteOf(NodeId node) => HasSites && _racks.TryGetValue(node, out var rack) ? rack : "";
 
-    /// <summary>Whether strong keys are being migrated from registers to the partition logs.</summary>
-    internal bool IsMigrating => !StrongEpochs.Migration.IsNone;
-
-    /// <summary>Whether keys of this bucket may still be in registers only.</summary>
-    internal bool IsMigratingBucket(BucketDefinition bucket) => bucket.IsStrong && bucket.CreatedAt < StrongEpochs.Migration;
-
     /// <summary>Returns the number of a bucket's copies. All strong keys of a partition are in its one log.</summary>
-    internal int CopiesOf(BucketDefinition bucket) => bucket.IsStrong && LogsSince is not null ? Replicas : bucket.Quorum.N;
+    internal int CopiesOf(BucketDefinition bucket) => bucket.IsStrong ? Replicas : bucket.Quorum.N;
 
     /// <summary>The number of partitions, Q.</summary>
     public int PartitionCount => Owners.Length;
@@ -260,11 +247,11 @@ public sealed class Ring
         };
     }
 
-    /// <summary>Returns this ring with sites, at the same epoch and at a cluster version that has them.</summary>
+    /// <summary>Returns this ring with sites, at the same epoch.</summary>
     internal Ring WithSites(params ImmutableArray<string> sites) =>
         new(Cluster, Epoch, Replicas, Members, Owners, NextOwners, Phases, Removed, Buckets)
         {
-            Level = Math.Max(Level, ClusterVersion.V5),
+            Level = Level,
             StrongEpochs = StrongEpochs,
             Accounts = Accounts,
             Membership = Membership,
@@ -307,7 +294,7 @@ public sealed class Ring
         _waitingSince.IsEmpty || PhaseOf(partition) != MovePhase.Waiting ? EpochOf(partition) : _waitingSince[partition.Value];
 
     /// <summary>Whether <see cref="ImageEpochOf"/> can differ from <see cref="EpochOf"/>.</summary>
-    internal bool HasImageEpochs => Level >= ClusterVersion.V7 && Phases.Contains(MovePhase.Waiting);
+    internal bool HasImageEpochs => Version7.HasImageEpochs(Level) && Phases.Contains(MovePhase.Waiting);
 
     /// <summary>Returns this ring with the epochs of its partitions.</summary>
     /// <param name="epochs">See <see cref="EpochOf"/>. If it is empty, all partitions have the ring's epoch.</param>

@@ -16,7 +16,7 @@ internal abstract record RingChange
     public sealed record Join(RingMember Member) : RingChange
     {
         /// <summary>The highest cluster version that the node supports.</summary>
-        public int Level { get; init; } = ClusterVersion.First;
+        public int Level { get; init; } = ClusterVersion.Highest;
 
         public override NodeId Node => Member.Id;
 
@@ -45,7 +45,7 @@ internal abstract record RingChange
     public sealed record Replace(NodeId Lost, RingMember Member) : RingChange
     {
         /// <summary>The highest cluster version that the new node supports.</summary>
-        public int Level { get; init; } = ClusterVersion.First;
+        public int Level { get; init; } = ClusterVersion.Highest;
 
         public override NodeId Node => Lost;
 

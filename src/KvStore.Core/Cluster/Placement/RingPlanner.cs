@@ -34,10 +34,7 @@ internal static class RingPlanner
         RingShape.CheckMembers(sorted);
         RingShape.CheckPartitionCount(partitionCount);
         var owners = Balance([.. new NodeId[partitionCount]], sorted, replicas);
-        return new Ring(cluster, RingEpoch.First, replicas, sorted, owners, buckets: buckets)
-        {
-            Level = buckets?.Level ?? ClusterVersion.First,
-        };
+        return new Ring(cluster, RingEpoch.First, replicas, sorted, owners, buckets: buckets);
     }
 
     /// <summary>Returns the first ring of a cluster with sites, given the one without.</summary>
@@ -79,8 +76,7 @@ internal static class RingPlanner
         var moving = WithMoves(ring.With(ring.Epoch.Next(), members, ring.Owners), PrimariesAfter(ring, changes, members));
         if (ring.HasSites && !SiteRules.SpansSites(moving, moving.NextOwners))
             return RingRefusal.OneSite;
-        if (LostMembers.WithRewinds(ring, moving) is not { } next)
-            return RingRefusal.StrongKeysLost;
+        var next = LostMembers.WithRewinds(ring, moving);
         var moves = MovesOf(next, partitionBytes);
         plan = new RingPlan(ring, [.. changes], next, moves, Warnings(next, moves));
         return null;

@@ -1,6 +1,6 @@
 namespace KvStore.Core.Placement;
 
-/// <summary>The reason why a ring change is refused. Nothing was changed.</summary>
+/// <summary>The reason why a ring change is refused. Nothing was changed. The numbers are sent, and never reused.</summary>
 internal enum RingRefusal
 {
     /// <summary>Another change is in progress. Wait until it is done, or cancel it.</summary>
@@ -43,14 +43,8 @@ internal enum RingRefusal
     /// </summary>
     TooOld = 12,
 
-    /// <summary>Strong keys have lost a majority of their primaries, so their latest values are unknown.</summary>
-    StrongKeysLost = 13,
-
     /// <summary>Whether the change continues or is reversed, some partition would move to lost members only.</summary>
     NoSurvivingPrimary = 14,
-
-    /// <summary>A member runs a release that cannot end a change without a member that was declared lost during it.</summary>
-    UpgradeNeeded = 15,
 
     /// <summary>The cluster has sites, and the joining node's rack is none of them.</summary>
     UnknownSite = 16,

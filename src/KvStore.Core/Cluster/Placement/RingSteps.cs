@@ -2,6 +2,7 @@ using System.Collections.Immutable;
 using KvStore.Core.Accounts;
 using KvStore.Core.Buckets;
 using KvStore.Core.Identity;
+using KvStore.Core.RollingUpgrade;
 
 namespace KvStore.Core.Placement;
 
@@ -107,34 +108,17 @@ internal static class RingSteps
         if (ring.IsChanging && ConflictsWithMoves(ring, change))
             return new BucketRefusal(
                 BucketProblem.Moving, "Partitions are moving. Nothing was changed. Wait until the ring change is done.");
-        if (change.Name == TableBucket.Name && ring.Level < ClusterVersion.V4)
-            return new BucketRefusal(
-                BucketProblem.Invalid, "Tables need cluster version 4. Nothing was changed. Update all nodes; see kv status.");
-        if (change is BucketChange.Empty { Policy: not null } && ring.Level < ClusterVersion.V6)
-            return new BucketRefusal(
-                BucketProblem.Invalid,
-                "Another policy needs cluster version 6. Nothing was changed. Update all nodes, or start a cluster with it.");
 
         change = WithDefaults(ring, change);
         var refusal = ring.Buckets.Apply(change, ring.Epoch.Next(), ring.Replicas, vacant, out var buckets);
         if (refusal is not null)
             return refusal;
 
-        // A member of an earlier release does not know the new property. It would place, accept or evict the bucket's keys by
-        // other rules than its peers.
-        if (buckets!.Level > ring.Level)
-            return new BucketRefusal(BucketProblem.Invalid, VersionProblem(buckets, change.Name));
-
         // With one copy, the bucket could not keep the promise that an acknowledged write survives the loss of a site.
-        if (ring.HasSites && buckets.Find(change.Name) is { } changed && SiteRules.ProblemOf(ring, changed) is { } problem)
+        if (ring.HasSites && buckets!.Find(change.Name) is { } changed && SiteRules.ProblemOf(ring, changed) is { } problem)
             return new BucketRefusal(BucketProblem.Invalid, $"{problem} Nothing was changed.");
 
-        // At cluster version 4, the last strong bucket is dropped while a node is down, and partitions then move without their
-        // logs. That node still has its log. The new epoch voids it, so that it does not count as a copy of the new one.
-        var isFirstStrong = ring.Level >= ClusterVersion.V4 && buckets.HasStrong && ring.LogsSince is null;
-        next = ring.Next(
-            buckets: buckets,
-            strongEpochs: isFirstStrong ? ring.StrongEpochs with { FirstBucket = ring.Epoch.Next(), Rewinds = null } : null);
+        next = ring.Next(buckets: buckets);
 
         // A change only reorders a partition's primaries from A, B, C to B, A, C, so it has planned no move. A bucket with N = 1
         // is created, and A stores a key. Without a move, B would serve that bucket after the change, and lack the key. A move
@@ -159,7 +143,7 @@ internal static class RingSteps
         return !ring.Buckets.UnsettledBy(change).IsEmpty;
     }
 
-    /// <summary>Gives a new bucket the properties that its creator has left open, as far as the cluster version allows.</summary>
+    /// <summary>Gives a new bucket the properties that its creator has left open.</summary>
     private static BucketChange WithDefaults(Ring ring, BucketChange change)
     {
         if (change is not BucketChange.Create create)
@@ -168,55 +152,20 @@ internal static class RingSteps
         // A database exists before it is created explicitly, and keeps its properties. Another placement would hide its keys.
         if (ring.Buckets.IsImplicit(create.Name))
             return change;
-        if (create.Placement is null && ring.Level >= ClusterVersion.Commands)
+        if (create.Placement is null)
             create = create with { Placement = KeyPlacement.Tag };
 
         // The store's own buckets use no fallbacks, and accept only their fixed definitions.
-        var isProtectedByDefault = ring.Level >= ClusterVersion.V6 && !create.Name.IsReserved;
-        if (create.SplitBrainProtection is null && isProtectedByDefault)
+        if (create.SplitBrainProtection is null && !create.Name.IsReserved)
             create = create with { SplitBrainProtection = true };
         return create;
     }
-
-    private static string VersionProblem(BucketCatalogue buckets, BucketName changed) => buckets.Level switch
-    {
-        ClusterVersion.V6 when buckets.Find(changed) is { EvictBy: not EvictionOrder.Lru } =>
-            "This order of eviction needs cluster version 6. Nothing was changed. Update all nodes; see kv status.",
-        ClusterVersion.V6 =>
-            "Split-brain protection needs cluster version 6. Nothing was changed. Update all nodes; see kv status.",
-        ClusterVersion.V5 => "Size limits need cluster version 5. Nothing was changed. Update all nodes; see kv status.",
-        _ => "Buckets are placed by key until all nodes have been updated. Nothing was changed. See kv status.",
-    };
 
     /// <summary>Returns the ring with changed accounts in <paramref name="next"/>, or the reason for a refusal.</summary>
     internal static AccountRefusal? ChangeAccounts(Ring ring, AccountChange change, out Ring? next)
     {
         next = null;
-
-        // A member of an earlier release does not know accounts, so its ports would ignore them.
-        if (ring.Level < ClusterVersion.V4)
-            return new AccountRefusal(
-                AccountProblem.Conflict, "Accounts need cluster version 4. Upgrade all nodes first; see kv status.");
         if (ring.Accounts.Apply(change, out var accounts) is { } refusal) return refusal;
-
-        // The ring of this version cannot store these rules, so the account would have other rights than the admin gave it.
-        if (ring.Level < ClusterVersion.V5 && accounts.Accounts.Any(account => account.NeedsVersion5))
-            return new AccountRefusal(
-                AccountProblem.Conflict,
-                "Rules for commands and tables, selectors, one-way keys, password hashes and nopass need cluster version 5. "
-                + "Upgrade all nodes first; see kv status.");
-        if (ring.Level < ClusterVersion.V5 && accounts.Limits != AnonymousLimits.None)
-        {
-            // An admin removes a client's credential. This version cannot store the limit that excludes the client from then on,
-            // so it could connect as 'default' without a login. A disabled 'default' admits no client and needs no limit, unless
-            // it must still require a login when it is enabled again.
-            if (accounts.Default.IsEnabled || accounts.Limits.NeedsLogin)
-                return new AccountRefusal(
-                    AccountProblem.Conflict,
-                    "Below cluster version 5, this change could admit clients as 'default' without a login. "
-                    + "Disable the account instead, keep a password on 'default', or upgrade all nodes first.");
-            accounts = accounts.With(AnonymousLimits.None);
-        }
         next = ring.Next(accounts: accounts);
         return null;
     }
@@ -243,45 +192,21 @@ internal static class RingSteps
     public static Ring Relocate(Ring ring, NodeId node, string address) =>
         ring.Next(members: [.. ring.Members.Select(member => member.Id == node ? member with { Address = address } : member)]);
 
-    /// <summary>Records that every partition's log has imported its registers.</summary>
-    public static Ring EndMigration(Ring ring) => ring.Next(strongEpochs: ring.StrongEpochs with { Migration = RingEpoch.None });
-
     /// <summary>
-    /// Returns the ring with the highest cluster version that every member supports, or null if it already has that version.
-    /// During a ring change lost members do not count, and the version rises only to <see cref="ClusterVersion.Objects"/>. The
-    /// next version freezes the registers, and their migration assumes that none is moving.
+    /// Returns the ring with the highest cluster version that every member supports. Returns null if it already has that version,
+    /// or is changing.
     /// </summary>
     /// <param name="ring">The current ring.</param>
     /// <param name="highestOf">Returns the highest cluster version that a member supports; 0 if unknown.</param>
     public static Ring? Raise(Ring ring, Func<NodeId, int> highestOf)
     {
-        var clusterVersion = AllowedVersion(ring, highestOf);
+        if (ring.IsChanging)
+            return null;
+        var clusterVersion = ring.Members.Min(member => highestOf(member.Id));
 
         // A member is unreachable or was downgraded. A lower version would admit a release that cannot read what is stored.
         if (clusterVersion <= ring.Level)
             return null;
-
-        // The logs begin empty. Unless the ring records the migration, they would report the keys in registers as missing.
-        var migrates = ring.Level < ClusterVersion.V4 && clusterVersion >= ClusterVersion.V4 && ring.Buckets.HasStrong;
-        var epochs = migrates ? ring.StrongEpochs with { Migration = ring.Epoch.Next() } : ring.StrongEpochs;
-
-        // A node may still have the logs of dropped buckets, which have not moved with their partitions. The new epoch voids
-        // them, so that they do not count as copies of the logs that begin now.
-        if (ring.LogsSince is null && clusterVersion >= ClusterVersion.V5 && !migrates)
-            epochs = epochs with { FirstBucket = ring.Epoch.Next() };
-
-        // Earlier versions do not record whether a user has turned the protection off, or the bucket has never had it.
-        var protects = ring.Level < ClusterVersion.V7 && clusterVersion >= ClusterVersion.V7;
-        return ring.Next(buckets: protects ? ring.Buckets.WithProtection() : null, level: clusterVersion, strongEpochs: epochs);
-    }
-
-    private static int AllowedVersion(Ring ring, Func<NodeId, int> highestOf)
-    {
-        if (!ring.IsChanging)
-            return ring.Members.Min(member => highestOf(member.Id));
-
-        // A lost member announces no version again, so it would hold the others back until its removal has ended.
-        var isSupported = ring.Members.All(member => ring.IsLost(member.Id) || highestOf(member.Id) >= ClusterVersion.Objects);
-        return isSupported ? ClusterVersion.Objects : ring.Level;
+        return ring.Next(buckets: Version7.BucketsAt(clusterVersion, ring), level: clusterVersion);
     }
 }

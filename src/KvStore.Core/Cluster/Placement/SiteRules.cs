@@ -29,7 +29,6 @@ internal static class SiteRules
     /// <summary>Returns why a ring cannot have these sites, and what to do about it, or null.</summary>
     public static string? ProblemOf(Ring ring, ImmutableArray<string> sites)
     {
-        if (ring.Level < ClusterVersion.V5) return "Sites need cluster version 5. Upgrade all nodes first; see kv status.";
         if (sites.IsEmpty) return ring.ChosenSites is null ? "This cluster has no sites to turn off." : null;
         if (ProblemOf(sites) is { } problem) return problem;
         if (ring.Members.FirstOrDefault(member => !sites.Contains(member.Rack)) is { } outside)

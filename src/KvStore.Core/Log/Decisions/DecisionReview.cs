@@ -47,7 +47,6 @@ internal sealed class DecisionReview
     {
         if (ring.IsChanging) return null;
         ImmutableArray<NodeId> absent = [.. ring.Members.Select(member => member.Id).Where(member => !isReachable(member))];
-        if (absent.Length > 0 && ring.Level < ClusterVersion.V6) return null;
         // The absent members could reserve a part among themselves, without any contact with the others.
         if (ring.Partitions.Any(IsMostlyAbsent)) return null;
         return new DecisionReview(ring, absent, sweeps, firstInAbsence);

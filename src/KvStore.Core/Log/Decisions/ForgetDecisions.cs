@@ -5,7 +5,7 @@ namespace KvStore.Core.Decisions;
 
 /// <summary>Deletes the decisions of the transactions before a time, which a <see cref="DecisionReview"/> found.</summary>
 /// <param name="Before">That time.</param>
-/// <param name="From">Earlier decisions stay, because an absent member may need them. Above 0 from cluster version 6.</param>
+/// <param name="From">Earlier decisions stay, because an absent member may need them.</param>
 internal sealed record ForgetDecisions(long Before, long From = 0) : RowRequest
 {
     public override bool IsRead => false;

@@ -1,7 +1,6 @@
 using KvStore.Core.Binary;
 using KvStore.Core.Identity;
 using KvStore.Core.PartitionLogs;
-using KvStore.Core.Placement;
 using KvStore.Core.Rows;
 using KvStore.Core.SortedRows;
 
@@ -119,8 +118,7 @@ internal sealed record AppendEvents(BucketKey PartitionKey, bool IndexesAll, IRe
             return _updates.Send(batch, bucket, removes: false);
         }
 
-        private long GenerationAfter(JournalHead head) =>
-            batch.Ring.Level >= ClusterVersion.V5 ? Math.Max(head.Generation, _floor) + 1 : 0;
+        private long GenerationAfter(JournalHead head) => Math.Max(head.Generation, _floor) + 1;
 
         private void Store(Key id, JournalEvent appended)
         {

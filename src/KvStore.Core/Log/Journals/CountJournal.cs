@@ -2,7 +2,6 @@ using KvStore.Core.Binary;
 using KvStore.Core.Calls;
 using KvStore.Core.Identity;
 using KvStore.Core.PartitionLogs;
-using KvStore.Core.Placement;
 
 namespace KvStore.Core.Journals;
 
@@ -19,9 +18,7 @@ internal sealed record CountJournal(BucketName Bucket) : RowRequest
 
     public override LogResult Run(BatchContext batch, in CallIdentity call)
     {
-        // A leader of an earlier release would not maintain the totals.
-        if (batch.Ring.Level < ClusterVersion.V5 || batch.Keys.In(Bucket) is not { } bucket)
-            return LogResult.NotDone(CommandFailure.StaleRing);
+        if (batch.Keys.In(Bucket) is not { } bucket) return LogResult.NotDone(CommandFailure.StaleRing);
         var totals = new JournalTotals(batch, bucket.Rows);
         totals.CountPage();
         totals.Save();

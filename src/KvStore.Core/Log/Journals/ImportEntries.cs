@@ -3,7 +3,6 @@ using KvStore.Core.Binary;
 using KvStore.Core.Calls;
 using KvStore.Core.Identity;
 using KvStore.Core.PartitionLogs;
-using KvStore.Core.Placement;
 using KvStore.Core.Rows;
 using KvStore.Core.SortedRows;
 
@@ -33,8 +32,7 @@ internal sealed record ImportEntries(BucketKey PartitionKey, IReadOnlyList<(Key 
 
     protected override LogResult Run(BatchContext batch, BucketRows bucket, in CallIdentity call)
     {
-        if (batch.Ring.Level < ClusterVersion.V5
-            || Indexes.Any(one => batch.Ring.PartitionOf(PartitionKey with { Key = one.Index }) != batch.Partition))
+        if (Indexes.Any(one => batch.Ring.PartitionOf(PartitionKey with { Key = one.Index }) != batch.Partition))
             return LogResult.NotDone(CommandFailure.StaleRing);
         foreach (var (index, entries) in Indexes)
         {

@@ -3,7 +3,6 @@ using KvStore.Core.Binary;
 using KvStore.Core.Calls;
 using KvStore.Core.Identity;
 using KvStore.Core.PartitionLogs;
-using KvStore.Core.Placement;
 using KvStore.Core.Rows;
 using KvStore.Core.SortedRows;
 
@@ -52,7 +51,6 @@ internal sealed record ImportEvents(
 
     protected override LogResult Run(BatchContext batch, BucketRows bucket, in CallIdentity call)
     {
-        if (batch.Ring.Level < ClusterVersion.V5) return LogResult.NotDone(CommandFailure.StaleRing);
         if (batch.Agenda.HasOutbox && batch.Outbox.IsFull) return LogResult.NotDone(CommandFailure.Contention);
         if (Raise(batch, bucket, [RunArea], RunNumber) > RunNumber) return Reply(default);
         var (totals, newIds) = (new JournalTotals(batch, bucket), 0);

@@ -1,7 +1,6 @@
 using KvStore.Core.Binary;
 using KvStore.Core.Identity;
 using KvStore.Core.PartitionLogs;
-using KvStore.Core.Placement;
 
 namespace KvStore.Core.Journals;
 
@@ -36,7 +35,7 @@ internal sealed record IndexChange(byte[] Prefix, IReadOnlyList<IndexChunk> Chun
         if (Removes)
         {
             foreach (var chunk in Chunks) Remove(batch, chunk);
-            if (Scans && batch.Ring.Level >= ClusterVersion.V5) IndexCounter.HideIfEmpty(rows, Prefix);
+            if (Scans) IndexCounter.HideIfEmpty(rows, Prefix);
             return;
         }
         var offset = IndexCounter.TryGet(rows, counterKey, out var counter) ? JournalKeys.ReadCounter(counter) : 0;

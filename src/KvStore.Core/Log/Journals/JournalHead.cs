@@ -8,7 +8,7 @@ namespace KvStore.Core.Journals;
 /// <param name="DeletedTo">No event up to this sequence number exists.</param>
 /// <param name="LastWrite">The last append or claim. Only later ones of the same source may append.</param>
 /// <param name="FirstChunk">The chunk in which the id was sent to the index of ids.</param>
-/// <param name="Generation">Increases with the first append and with each claim, from cluster version 5.</param>
+/// <param name="Generation">Increases with the first append and with each claim.</param>
 internal readonly record struct JournalHead(long Highest, long DeletedTo, UniqueId LastWrite, long FirstChunk, long Generation)
 {
     /// <summary>The <see cref="LastWrite"/> of an unfinished purge, and of a tombstone that no actor has claimed.</summary>

@@ -2,7 +2,6 @@ using KvStore.Core.Binary;
 using KvStore.Core.Calls;
 using KvStore.Core.Identity;
 using KvStore.Core.PartitionLogs;
-using KvStore.Core.Placement;
 using KvStore.Core.Rows;
 using KvStore.Core.SortedRows;
 
@@ -45,8 +44,6 @@ internal sealed record PurgeEntity(BucketKey PartitionKey, bool IndexesAll, Key 
 
     protected override LogResult Run(BatchContext batch, BucketRows bucket, in CallIdentity call)
     {
-        // A leader of an earlier release would ignore the tombstone.
-        if (batch.Ring.Level < ClusterVersion.V5) return LogResult.NotDone(CommandFailure.StaleRing);
         var (slice, rows) = (PartitionKey.Key, batch.Rows);
         var headKey = bucket.Sorted(slice, JournalKeys.Head(Id));
         var tombstoneKey = bucket.Sorted(slice, JournalKeys.Tombstone(Id));

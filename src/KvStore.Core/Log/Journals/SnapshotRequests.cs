@@ -1,7 +1,7 @@
 using KvStore.Core.Binary;
 using KvStore.Core.Identity;
 using KvStore.Core.PartitionLogs;
-using KvStore.Core.Placement;
+using KvStore.Core.RollingUpgrade;
 using KvStore.Core.Rows;
 using KvStore.Core.SortedRows;
 
@@ -117,7 +117,7 @@ internal sealed record RemoveSnapshots(BucketKey PartitionKey, Key Id, SnapshotC
         var outcome = rows.DeletePage(Criteria) ? DeleteOutcome.Partial : DeleteOutcome.Complete;
         // A duplicate that deletes nothing must not make a later save fail.
         var hasDeleted = batch.Rows.Bytes != written;
-        if (hasDeleted && batch.Ring.Level >= ClusterVersion.V7) rows.CountRemoval();
+        if (hasDeleted && Version7.CountsSnapshotRemovals(batch.Ring.Level)) rows.CountRemoval();
         return Reply(new[] { (byte)outcome }) with { Version = 1 };
     }
 

@@ -1,6 +1,5 @@
 using KvStore.Core.Calls;
 using KvStore.Core.Paxos;
-using KvStore.Core.Placement;
 using KvStore.Core.Rows;
 
 namespace KvStore.Core.PartitionLogs;
@@ -128,7 +127,7 @@ internal sealed class BatchEvaluation
                 VerifyAt = agenda.VerifyAt == 0 || isVerified ? NextVerification(wall) : agenda.VerifyAt,
             },
             isVerified,
-            _view.Ring.Level < ClusterVersion.V5 ? default : _state.History.ContinuedBy(Leader, _state.Applied.Slot + 1));
+            _state.History.ContinuedBy(Leader, _state.Applied.Slot + 1));
     }
 
     /// <summary>Each partition has its own point in the interval, so that a node does not read all its rows at once.</summary>

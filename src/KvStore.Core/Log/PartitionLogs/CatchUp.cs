@@ -157,7 +157,7 @@ internal sealed class CatchUp(LogMember member, ImageCopy image, FetchBudget bud
 
         // The offer may be a late one, for a copy that has ended since.
         var hasOffer = fetched.OffersImage && hasCopied && !member.State.IsComplete;
-        if (hasOffer && image.IsWanted(view)) image.Begin(from, view);
+        if (hasOffer && image.IsWanted) image.Begin(from, view);
         return isApplied;
     }
 
@@ -245,7 +245,7 @@ internal sealed class CatchUp(LogMember member, ImageCopy image, FetchBudget bud
     }
 
     private void SendRequest(in LogView view) =>
-        output.Send(Source, new LogMessage.Fetch(FetchAfter, CopyFrom) { AcceptsImage = image.IsWanted(view) });
+        output.Send(Source, new LogMessage.Fetch(FetchAfter, CopyFrom) { AcceptsImage = image.IsWanted });
 
     private void Pause(TimeSpan now)
     {

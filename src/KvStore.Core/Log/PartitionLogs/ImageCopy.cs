@@ -1,5 +1,4 @@
 using KvStore.Core.Identity;
-using KvStore.Core.Placement;
 
 namespace KvStore.Core.PartitionLogs;
 
@@ -27,7 +26,7 @@ internal sealed class ImageCopy(LogMember member, Standings standings, LogOption
     public TimeSpan? NextTick { get; private set; }
 
     /// <summary>Whether the next fetch asks for an image. After repeated failures, the member copies pages.</summary>
-    public bool IsWanted(in LogView view) => view.Ring.Level >= ClusterVersion.V6 && _attempts < options.MaxImageAttempts;
+    public bool IsWanted => _attempts < options.MaxImageAttempts;
 
     public void OnUpToDate() => _attempts = 0;
 

@@ -22,10 +22,10 @@ internal readonly record struct LogAgenda(
 
     private const int OutboxBit = 1, ReservationsBit = 2, FloorsBit = 4;
 
-    /// <summary>Whether transactions may have reserved strong keys. If not, no call looks. From cluster version 5.</summary>
+    /// <summary>Whether transactions may have reserved strong keys. If not, no call looks.</summary>
     public bool HasReservations { get; init; }
 
-    /// <summary>Whether a restore may have given a bucket a version floor. If not, no call looks. From version 5.</summary>
+    /// <summary>Whether a restore may have given a bucket a version floor. If not, no call looks.</summary>
     public bool HasRestoreFloors { get; init; }
 
     public static LogAgenda Read(ref FieldReader reader)

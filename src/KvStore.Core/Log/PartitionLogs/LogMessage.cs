@@ -49,7 +49,7 @@ internal abstract record LogMessage
     /// <param name="CopyFrom">The key from which it also needs rows, or null.</param>
     public sealed record Fetch(LogPosition After, byte[]? CopyFrom) : LogMessage
     {
-        /// <summary>Whether the requester would take an image instead of pages. From cluster version 6.</summary>
+        /// <summary>Whether the requester would take an image instead of pages.</summary>
         public bool AcceptsImage { get; init; }
     }
 
@@ -64,13 +64,13 @@ internal abstract record LogMessage
         public bool OffersImage { get; init; }
     }
 
-    /// <summary>The sender is taking an image, and will need batches after this position. From cluster version 6.</summary>
+    /// <summary>The sender is taking an image, and will need batches after this position.</summary>
     public sealed record Retain(LogPosition After) : LogMessage;
 
     /// <summary>The checksum of the sender's rows as of a slot.</summary>
     public sealed record Checksum(ulong Slot, ulong Hash) : LogMessage;
 
-    /// <summary>The sender's state, for comparing histories and recovering a vote. From cluster version 5.</summary>
+    /// <summary>The sender's state, for comparing histories and recovering a vote.</summary>
     /// <param name="Epoch">The partition's epoch at the sender. It rejects the ballots of earlier ones.</param>
     /// <param name="State">Its state.</param>
     /// <param name="Open">The batch in its open slot, in a reply to a member that abstains.</param>

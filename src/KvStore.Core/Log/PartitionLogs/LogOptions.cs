@@ -58,7 +58,7 @@ internal sealed record LogOptions
     /// <summary>The size of the rows in one page of a copy. The last one may exceed it.</summary>
     public int PageBytes { get; init; } = 1 << 20;
 
-    /// <summary>Rows of at least this size are copied as an image instead of pages, from cluster version 6.</summary>
+    /// <summary>Rows of at least this size are copied as an image instead of pages.</summary>
     public long MinImageBytes { get; init; } = 1 << 20;
 
     /// <summary>A member that is still behind after this many images, failed or not, copies pages.</summary>

@@ -110,7 +110,7 @@ internal sealed class Outbox
             entries.Add(new OutboxEntry(next, change));
             bytes += entries[^1].Change.Length + sizeof(ulong);
         }
-        return new OutboxDelivery(_batch.Ring.LogsSince!.Value, _batch.Partition, destination, entries);
+        return new OutboxDelivery(_batch.Ring.LogsSince, _batch.Partition, destination, entries);
     }
 
     public void Flush()

@@ -20,11 +20,9 @@ internal static class PartitionKeys
     public static BucketKey Of(PartitionId partition, int partitionCount) =>
         ByPartitionCount.GetOrAdd(partitionCount, Search)[partition.Value];
 
-    /// <summary>Returns the definition by which such a request is routed, or null if the ring has no logs.</summary>
-    public static BucketDefinition? In(Ring ring) => ring.LogsSince is null
-        ? null
-        : new BucketDefinition(
-            Bucket, RingEpoch.None, BucketPolicy.Strong, Quorum.OfMajorities(ring.Replicas, sloppy: false), null);
+    /// <summary>Returns the definition by which such a request is routed.</summary>
+    public static BucketDefinition In(Ring ring) =>
+        new(Bucket, RingEpoch.None, BucketPolicy.Strong, Quorum.OfMajorities(ring.Replicas, sloppy: false), null);
 
     private static BucketKey[] Search(int partitionCount)
     {

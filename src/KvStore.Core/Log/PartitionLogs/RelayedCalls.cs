@@ -41,8 +41,8 @@ internal sealed class RelayedCalls
     }
 
     /// <summary>
-    /// Without a settled number, <see cref="RecentReplies"/> soon forgets a write. The other row requests do not depend on it.
-    /// A late save would restore a deleted snapshot, and a late delete from a client of release 0.3.0 would remove a newer one.
+    /// Without a settled number, <see cref="RecentReplies"/> soon forgets a write. The other row requests do not depend on it. A
+    /// late save would restore a deleted snapshot.
     /// </summary>
     private static bool AllowsConcurrentAttempts(LogCall call) =>
         call.Function is not (PutSnapshotPart or RemoveSnapshots)

@@ -28,9 +28,6 @@ internal abstract record RowRequest : IRowFunction
             or RequestKind.DeleteEvents or RequestKind.PutSnapshotPart or RequestKind.FindSnapshot or RequestKind.RemoveSnapshots
             or RequestKind.ImportEvents or RequestKind.ImportEntries;
 
-    /// <summary>Whether the bytes are a <see cref="FinishImport"/>.</summary>
-    public static bool IsFinishImport(ReadOnlyMemory<byte> bytes) => KindOf(bytes) == RequestKind.FinishImport;
-
     /// <summary>Returns null if the bytes are malformed or exceed the request's limits.</summary>
     public static RowRequest? Decode(ReadOnlyMemory<byte> bytes, ILogExtension? extension = null)
     {
@@ -41,7 +38,6 @@ internal abstract record RowRequest : IRowFunction
             RequestKind.OutboxDelivery => OutboxDelivery.Read(ref reader, extension),
             RequestKind.ListStrongKeys => ListStrongKeys.Read(ref reader),
             RequestKind.CountStrongKeys => new CountStrongKeys(reader.Bucket()),
-            RequestKind.FinishImport => new FinishImport(),
             RequestKind.GetRows => GetRows.Read(ref reader),
             RequestKind.ReadRange => ReadRange.Read(ref reader),
             RequestKind.WriteRows => WriteRows.Read(ref reader),
@@ -77,7 +73,6 @@ internal abstract record RowRequest : IRowFunction
             OutboxDelivery => RequestKind.OutboxDelivery,
             ListStrongKeys => RequestKind.ListStrongKeys,
             CountStrongKeys { WithRows: false } => RequestKind.CountStrongKeys,
-            FinishImport => RequestKind.FinishImport,
             GetRows => RequestKind.GetRows,
             ReadRange => RequestKind.ReadRange,
             WriteRows => RequestKind.WriteRows,
@@ -116,12 +111,12 @@ internal abstract record RowRequest : IRowFunction
     private static RequestKind? KindOf(ReadOnlyMemory<byte> bytes) =>
         bytes.Span is [InvocationFormat.Rows, var kind, ..] ? (RequestKind)kind : null;
 
+    /// <summary>The numbers are never reused.</summary>
     private enum RequestKind : byte
     {
         OutboxDelivery = 1,
         ListStrongKeys = 2,
         CountStrongKeys = 3,
-        FinishImport = 4,
         GetRows = 5,
         ReadRange = 6,
         WriteRows = 7,

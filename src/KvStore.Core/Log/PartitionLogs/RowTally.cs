@@ -54,7 +54,7 @@ internal sealed class RowTally(ILogExtension? extension)
     /// <summary>Returns a bucket that needs a <see cref="CountJournal"/>, or null.</summary>
     public BucketName? UncountedIn(Ring ring)
     {
-        if (Total.Gaps == 0 || ring.Level < ClusterVersion.V5) return null;
+        if (Total.Gaps == 0) return null;
         return ring.Buckets.Definitions.Concat(ring.Buckets.Implicit)
             .FirstOrDefault(bucket => _byRow.GetValueOrDefault(new BucketRows(bucket).JournalTotals).Counts.Gaps > 0)?.Name;
     }

@@ -128,7 +128,7 @@ internal sealed class Standings(LogMember member, LogOptions options, LogOutput 
 
     private void Send(NodeId to, in LogView view, bool wantsReply, LogBatch? open)
     {
-        if (to == output.Self || view.Ring.Level < ClusterVersion.V5) return;
+        if (to == output.Self) return;
         var refuted = _foreign.GetValueOrDefault(to).Slot;
         output.Send(to, new LogMessage.Standing(view.Epoch, member.State, open, refuted, wantsReply));
     }

@@ -4,7 +4,7 @@ namespace KvStore.Core.PartitionLogs;
 
 /// <summary>
 /// Causes an empty batch if the leader still stores the batch of a slot. An idle log keeps its last batches, and with them the
-/// keys and values of deleted rows. It needs cluster version 5.
+/// keys and values of deleted rows.
 /// </summary>
 /// <param name="Through">The slot; 0 only to ask.</param>
 internal sealed record TrimLog(ulong Through) : RowRequest

@@ -20,7 +20,7 @@ internal sealed class VoteRecovery(LogMember member, Standings standings, LogOut
     /// <param name="ring">The node's ring, which has logs.</param>
     public static LogEffect.Store Abstention(LogState? readable, Ring ring) => readable is null
         ? new(
-            [LogChange.DeleteBatches.All], new LogState(ring.LogsSince!.Value) { CopyFrom = [], AbstainsSince = ring.Epoch },
+            [LogChange.DeleteBatches.All], new LogState(ring.LogsSince) { CopyFrom = [], AbstainsSince = ring.Epoch },
             Synced: true)
         : new([], readable with { Accepted = Ballot.None, AbstainsSince = ring.Epoch }, Synced: true);
 

@@ -15,7 +15,6 @@ internal sealed class BucketRows
 {
     public const byte TotalsArea = 0x00, SortedArea = 0x05, TablesArea = 0x07, JournalTotalsArea = 0x08;
 
-    private const byte ImportArea = 0x01;
     private const byte KeyArea = 0x02;
     private const byte PageArea = 0x03;
     private const byte DueArea = 0x04;
@@ -47,9 +46,6 @@ internal sealed class BucketRows
 
     /// <summary>The number above which the versions of the bucket's keys continue after a restore.</summary>
     public byte[] RestoreFloor => [.. _prefix, RestoreFloorArea];
-
-    /// <summary>The progress of the migration from registers.</summary>
-    public byte[] ImportCursor => [.. _prefix, ImportArea];
 
     /// <summary>The due index: keys that expire, and tombstones, by the time at which they can be removed.</summary>
     public RowRange DueEntries => RowRange.WithPrefix([.. _prefix, DueArea]);

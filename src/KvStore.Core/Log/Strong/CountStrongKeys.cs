@@ -37,8 +37,6 @@ internal sealed record CountStrongKeys(BucketName Bucket, bool WithRows = false)
     {
         batch.Flush();
         if (batch.Keys.In(Bucket) is not { } bucket) return LogResult.NotDone(CommandFailure.StaleRing);
-        if (bucket.Imported is { IsDone: false } cursor)
-            return LogResult.Done(new Postponed.UntilAllImported(bucket.Rows.Bucket, cursor));
         // The transaction may have been acknowledged, and its keys would be missed.
         if (!batch.Ring.Paused.IsEmpty && batch.Keys.Reservations.HasAnyInPausedBucket)
             return LogResult.NotDone(CommandFailure.Contention);
@@ -70,5 +68,5 @@ internal sealed record CountStrongKeys(BucketName Bucket, bool WithRows = false)
     }
 
     private static bool IsVacant(BatchContext batch, BucketName database) =>
-        batch.Keys.In(database) is { Imported.IsDone: true } keys && StrongTotals.Of(batch.Rows, keys.Rows).Keys == 0;
+        batch.Keys.In(database) is { } keys && StrongTotals.Of(batch.Rows, keys.Rows).Keys == 0;
 }

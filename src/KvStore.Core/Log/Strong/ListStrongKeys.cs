@@ -44,8 +44,6 @@ internal sealed record ListStrongKeys(BucketName Bucket, ScanPosition From, int 
             return LogResult.Parked(this with { Awaited = awaited });
         batch.Flush();
         if (batch.Keys.In(Bucket) is not { } bucket) return LogResult.NotDone(CommandFailure.StaleRing);
-        if (bucket.Imported is { IsDone: false } cursor)
-            return LogResult.Done(new Postponed.UntilAllImported(bucket.Rows.Bucket, cursor));
         var (reply, listed, records, bytes) = (new FieldBuffer(), 0, 0, 0L);
         ScanPosition? last = null, next = null;
         foreach (var row in batch.Rows.Scan(bucket.Rows.Records(From.First)))

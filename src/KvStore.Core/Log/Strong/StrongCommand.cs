@@ -21,7 +21,7 @@ internal sealed class StrongCommand(BucketKey key, RegisterCommand command) : St
     {
         var value = keys[0].Value;
         if (value.Members is not null) return Answer(new WrongType(new TypeMismatch(value.Type, value.Version, value.ExpiresAt)));
-        var found = new RegisterValue(value.Exists ? value.Bytes : default(ReadOnlyMemory<byte>?), value.Version, []);
+        var found = new VersionedData(value.Exists ? value.Bytes : default(ReadOnlyMemory<byte>?), value.Version);
         if (command is RegisterCommand.CompareAndSet set && !set.Expected.Matches(found))
             return Answer(new Decided(new RegisterOutcome.Mismatch(found)));
         if (IsRead || (command is RegisterCommand.Delete && !value.Exists))
@@ -34,7 +34,7 @@ internal sealed class StrongCommand(BucketKey key, RegisterCommand command) : St
     protected override LogAnswer AnswerOf(RecordedReply recorded) => Written(recorded.Version);
 
     private Decided Written(ulong version) =>
-        new(new RegisterOutcome.Done(new RegisterValue(command.NewData, version, []), version));
+        new(new RegisterOutcome.Done(new VersionedData(command.NewData, version), version));
 
     /// <summary>A mismatch is not recorded. Its senders do not repeat a write while an earlier attempt may still start.</summary>
     private static StrongDecision Answer(LogAnswer answer) => new(answer, Reply: default) { IsRecordable = false };

@@ -86,7 +86,7 @@ internal abstract class StrongFunction(BucketName bucket, IReadOnlyList<Key> nam
                 if (batch.BytesRead - readBefore > BatchLimits.MaxRead) return LogResult.NotDone(CommandFailure.OverBudget);
             }
 
-            if (Postponement(batch, stored, keys) is { } postponed) return LogResult.Done(postponed);
+            if (HasUncertainExpiry(batch, keys)) return LogResult.Done(Postponed.Instance);
 
             // A leader gets an increment chosen, and fails before it replies. The sender's retry would apply it again.
             if (IsRecorded && keys[0].Replies.EarlierResult(call, EarliestVersion, batch.Rows) is { } earlier)
@@ -167,24 +167,17 @@ internal abstract class StrongFunction(BucketName bucket, IReadOnlyList<Key> nam
     protected static ulong PartitionFloorOf(BatchContext batch, in StrongValue value) =>
         Math.Max(value.Version == 0 ? batch.Keys.Floor : 0, (ulong)batch.RewindFloor);
 
-    private static Postponed? Postponement(BatchContext batch, StrongBucketKeys stored, StrongKey[] keys)
+    private static bool HasUncertainExpiry(BatchContext batch, StrongKey[] keys)
     {
-        if (batch.Ring.IsMigrating)
-        {
-            // The value of a key without a record may still be in a register. The request would take the key for absent.
-            var cursor = stored.Imported;
-            var missing = keys.Where(key => !key.HasRecord && !cursor.Covers(key.Name)).Select(key => key.Name).ToList();
-            if (missing.Count > 0) return new Postponed.UntilImported(stored.Rows.Bucket, missing);
-        }
         foreach (var key in keys)
         {
             // This node has just started, and its clock may be fast. Expiring the value could destroy a live one, and changing it
             // could acknowledge a write that expires at once.
             if (batch.Time.Majority.IsExpiryUncertain(key.Value.ExpiresAt, batch.Time.WallMilliseconds)
                 || batch.Time.Majority.IsExpiryUncertain(key.Value.Members?.Cells))
-                return Postponed.UntilClocksAreKnown.Instance;
+                return true;
         }
-        return null;
+        return false;
     }
 
     /// <summary>Returns null if the request reads or writes too much.</summary>

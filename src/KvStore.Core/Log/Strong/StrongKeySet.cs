@@ -83,10 +83,6 @@ internal sealed class StrongBucketKeys(BucketRows rows, BatchContext batch)
 
     public bool MayHavePredecessor => _mayHavePredecessor ??= batch.Ring.Buckets.MayHavePredecessor(rows.Bucket);
 
-    /// <summary>How far the bucket's registers have been imported into this partition.</summary>
-    public ImportCursor Imported =>
-        batch.Ring.IsMigratingBucket(rows.Bucket) ? ImportCursor.Of(batch.Rows, rows) : ImportCursor.Done;
-
     /// <summary>Returns a key as it is stored, or as earlier calls of the batch left it. Its value may have expired.</summary>
     public StrongKey this[Key name]
     {

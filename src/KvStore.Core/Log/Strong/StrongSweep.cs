@@ -45,8 +45,8 @@ internal sealed class StrongSweep : IRowFunction
     /// <summary>Returns the number of keys that it has swept.</summary>
     private static int SweepKeys(BatchContext batch, StrongBucketKeys bucket, int maxKeys)
     {
-        // Until the import is done, a tombstone is what keeps a key's register from being imported again.
-        var (time, swept) = (bucket.Imported.IsDone ? batch.Time.ExpiryTime : 0, 0);
+        var time = batch.Time.ExpiryTime;
+        var swept = 0;
         var due = batch.Rows.Scan(bucket.Rows.DueEntries).Select(entry => bucket.Rows.ReadOrdered(entry.Key));
         // Reserved keys are left for a later sweep.
         if (batch.Agenda.HasReservations) batch.SweepBy(time);

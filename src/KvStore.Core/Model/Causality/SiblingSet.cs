@@ -56,16 +56,6 @@ public sealed class SiblingSet
         ? _only.Part is null
         : Array.TrueForAll(_siblings, static sibling => sibling.Part is null));
 
-    /// <summary>Whether it has a stream or a field with an expiry, which releases before 0.3.0 cannot read.</summary>
-    internal bool IsExtended => Cells.IsExtended || (_siblings is null
-        ? _only.Type == ObjectType.Stream
-        : Array.Exists(_siblings, static sibling => sibling.Type == ObjectType.Stream));
-
-    /// <summary>Whether it has an array, which releases before 0.4.0 cannot read.</summary>
-    internal bool HasArray => Cells.CountOf(ObjectType.Array) > 0 || (_siblings is null
-        ? _only.Type == ObjectType.Array
-        : Array.Exists(_siblings, static sibling => sibling.Type == ObjectType.Array));
-
     /// <summary>The number of versions that are not counter totals. More than one means concurrent writes.</summary>
     public int HeadCount => _siblings?.Count(static sibling => !sibling.IsTotal) ?? (_only.IsTotal ? 0 : 1);
 

@@ -74,7 +74,7 @@ internal sealed class CellFetch
     public bool OnAnswer(SiblingSet state, ImmutableArray<CellRangeContent> pieces)
     {
         if (state.IsEmpty || (_sourceHash != 0 && _sourceHash != state.Hash)) return false;
-        // A holder of an earlier release rejects a query for a newer type, so one is sent only if either side has its cells.
+        // Streams and arrays are queried only if either side has their cells.
         for (var type = ObjectType.Stream; _sourceHash == 0 && type <= ObjectTypes.Last; type++)
         {
             if (state.Cells.CountOf(type) + _cells.CountOf(type) > 0) _toQuery.Push(new CellRange(type));

@@ -39,7 +39,7 @@ internal sealed class CellMap
     /// <summary>The time at which the last field of its hash expires; 0 if a field has no expiry, or there is none.</summary>
     public long FieldsEndAt => LatestExpiry != 0 && ByExpiry.Count == CountOf(ObjectType.Hash) ? LatestExpiry : 0;
 
-    /// <summary>Whether it has a stream or a field with an expiry, which only cluster version 4 can store.</summary>
+    /// <summary>Whether it has a stream or a field with an expiry.</summary>
     public bool IsExtended => LatestExpiry != 0 || CountOf(ObjectType.Stream) > 0;
 
     /// <summary>The last type that its encoding lists. Each later one needs a higher cluster version.</summary>

@@ -3,8 +3,8 @@ using System.Globalization;
 namespace KvStore.Core.Identity;
 
 /// <summary>
-/// Identifies one client operation across its retries. Two dots with the same request id are one sibling, and a register replies
-/// to a repeated request with the first result.
+/// Identifies one client operation across its retries. Two dots with the same request id are one sibling, and a strong key
+/// replies to a repeated request with the first result.
 /// </summary>
 /// <param name="Session">64 random bits generated once by the client, or by the listener on its behalf.</param>
 /// <param name="Sequence">The number of the operation within the session, counted from 1.</param>

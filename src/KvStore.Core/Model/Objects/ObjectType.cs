@@ -10,10 +10,10 @@ public enum ObjectType : byte
     Set = 3,
     SortedSet = 4,
 
-    /// <summary>An append-only log with consumer groups. It requires cluster version 4.</summary>
+    /// <summary>An append-only log with consumer groups.</summary>
     Stream = 5,
 
-    /// <summary>Values at sparse 64-bit indexes. It requires cluster version 5.</summary>
+    /// <summary>Values at sparse 64-bit indexes.</summary>
     Array = 6,
 }
 

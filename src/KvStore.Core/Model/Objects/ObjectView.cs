@@ -10,8 +10,7 @@ internal static class ObjectView
 {
     /// <summary>
     /// Returns the visible content under the same clock: the head of an object with cells, a counter as one string, or the
-    /// strings. The last two are plain states, which every release can read. The result is for readers only, and must never be
-    /// merged.
+    /// strings. The last two are plain states. The result is for readers only, and must never be merged.
     /// </summary>
     public static SiblingSet Flatten(SiblingSet state)
     {
@@ -31,22 +30,7 @@ internal static class ObjectView
         return SiblingSet.Of(state.Context, strings.Length > 0 ? strings : [Sibling.Tombstone(state.Siblings[0].Dot)]);
     }
 
-    /// <summary>
-    /// Returns the state for a reader that supports only plain states: a tombstone for an expired object, and null for a live
-    /// one.
-    /// </summary>
-    public static SiblingSet? PlainAt(SiblingSet state, long wallMilliseconds) => Flatten(state) switch
-    {
-        { IsPlain: true } plain => plain,
-        { Siblings: [var head] } when head.IsDeadAt(wallMilliseconds) =>
-            SiblingSet.Of(state.Context, [Sibling.Tombstone(head.Dot)]),
-        _ => null,
-    };
-
-    /// <summary>
-    /// Returns the stamp that conditional operations compare. It differs after each change, and is the hash of the state that
-    /// <see cref="PlainAt"/> shows.
-    /// </summary>
+    /// <summary>Returns the stamp that conditional operations compare. It differs after each change.</summary>
     public static ulong StampOf(SiblingSet state) => Flatten(state).Hash;
 
     /// <summary>

@@ -31,8 +31,8 @@ internal static class Touches
     }
 
     /// <summary>
-    /// Returns a state with the same visible content and stamp, but without the times of touches, which clients before release
-    /// 0.4.0 cannot decode. The result is for readers only, and must never be merged.
+    /// Returns a state with the same visible content and stamp, but without the times of touches, which a reply to a get does
+    /// not carry. The result is for readers only, and must never be merged.
     /// </summary>
     public static SiblingSet Hide(SiblingSet state)
     {

@@ -40,7 +40,7 @@ internal abstract record ExchangeMessage
     /// <summary>Initiator: starts the exchange. The seen claim was read before any comparison.</summary>
     public sealed record Open(RingEpoch Epoch, int Depth, ulong Root, SeenClaim SeenClaim) : ExchangeMessage
     {
-        /// <summary>Whether it fills a new primary, so that an incomplete replica must decline. From cluster version 6.</summary>
+        /// <summary>Whether it fills a new primary, so that an incomplete replica must decline.</summary>
         public bool IsFill { get; init; }
     }
 

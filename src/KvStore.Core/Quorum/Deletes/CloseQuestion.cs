@@ -27,7 +27,7 @@ internal sealed record CloseQuestion(RingEpoch Epoch, ImmutableArray<Incarnation
         if (replica.ConfirmedFence != Epoch)
             return false;
         // The results of a prepared part are in no key yet, and would count as reaped when they arrive.
-        if (replica.Reserved.Parts.All.Any(part => Incarnations.Contains(part.FirstDot.Incarnation)))
+        if (replica.Reserved.All.Any(part => Incarnations.Contains(part.FirstDot.Incarnation)))
             return false;
 
         if (replica.Role == ReplicaRole.Fallback)

@@ -173,10 +173,6 @@ internal sealed class IncarnationClosing(NodeId self, PartitionId partition, Tim
 
     private bool MayClose(Ring ring, ImmutableArray<NodeId> primaries)
     {
-        // A member of an earlier release does not know the question.
-        if (ring.Level < ClusterVersion.V6)
-            return false;
-
         // A fill moves a write from a member that has not replied to one that has. Both would confirm, and neither reply
         // would account for the write.
         if (ring.IsChanging)

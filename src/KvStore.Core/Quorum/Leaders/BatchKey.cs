@@ -35,14 +35,11 @@ internal sealed class BatchKey(BucketKey name)
     /// </summary>
     public ImmutableArray<RequestId> NeverApplied { get; set; } = [];
 
-    /// <summary>The records of the reservations that the primaries reported for the key. Some may have ended.</summary>
+    /// <summary>The marks of the prepared parts that the primaries reported for the key. Some may have ended.</summary>
     public ImmutableArray<BucketKey> ReservedBy { get; set; } = [];
 
-    /// <summary>Whether it is the record of a reservation or a decision, which does not belong to the batch's bucket.</summary>
+    /// <summary>Whether it is the record of a prepared part, which does not belong to the batch's bucket.</summary>
     internal bool IsRecord { get; } = TransactionKeys.Contains(name);
-
-    /// <summary>The reservations that this record holds after the calls that have run so far.</summary>
-    internal IReadOnlyList<Reservation> Reservations { get; set; } = [];
 
     /// <summary>The record of a prepared part that has kept a call from using the key, or null.</summary>
     internal BucketKey? AwaitedPart

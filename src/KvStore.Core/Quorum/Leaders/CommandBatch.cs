@@ -143,7 +143,7 @@ internal sealed class CommandBatch(ImmutableArray<BatchKey> keys, BucketDefiniti
     }
 
     /// <summary>Runs the commands on the replica's stored states, which are given in the order of <see cref="Keys"/>.</summary>
-    internal void Run(ReadOnlySpan<SiblingSet> stored, ReplyCache replyCache, ReplicaTime time, ReservedKeys? reserved = null)
+    internal void Run(ReadOnlySpan<SiblingSet> stored, ReplyCache replyCache, ReplicaTime time, HeldParts? reserved = null)
     {
         for (var i = 0; i < Keys.Length; i++)
         {
@@ -350,12 +350,11 @@ internal sealed class CommandBatch(ImmutableArray<BatchKey> keys, BucketDefiniti
     {
         // A transaction has reserved one of the keys, and may have committed in another partition. A command that ran now would
         // see it only in part, or change the value from which its result was computed.
-        if (_reservations?.Delays(call) is { } guards)
+        if (_reservations?.Delays(call) == true)
         {
             // A step that only tries may hold other partitions. If it waited here, two transactions could wait for each other.
-            // It is postponed only to read the records, which may show that the reservation has ended.
-            var mayWait = guards.Count > 0 || call.Function.Role is not (ReservationRole.Tries or ReservationRole.Settles);
-            if (mayWait) Postpone(call, [], guards);
+            var mayWait = call.Function.Role is not (ReservationRole.Tries or ReservationRole.Settles);
+            if (mayWait) Postpone(call, [], []);
             else Refuse(call, CommandFailure.Contention);
             return false;
         }
@@ -415,7 +414,6 @@ internal sealed class CommandBatch(ImmutableArray<BatchKey> keys, BucketDefiniti
             CollectionId = changed.Members?.Continues(key.Content.Members) == true ? key.Content.CollectionId : 0,
         };
         key.IsChanged = true;
-        _reservations?.OnChanged(key);
     }
 
     private static void Refuse(BatchCall call, CommandFailure failure)

@@ -109,8 +109,6 @@ internal sealed class LeaderQueues
             if (batch.IsConditional && known.Waiting.Count == 0) known.FreshUntil = TimeSpan.Zero;
             known.IsInBatch = false;
             if (isDone) known.InTwoSites = key.InTwoSites;
-            if (key.IsRecord && !batch.IsVoid && !PartKeys.IsRecord(key.Name))
-                SetHold(key.Name, isDone ? key.Reservations.SelectMany(static held => held.BucketKeys) : [], now + HoldFor);
             if (isDone && key.AwaitedPart is { } record) AddToHold(record, known, now + HoldFor);
             Release(known);
         }

@@ -62,7 +62,7 @@ internal sealed class CallEvaluator(ReplicaState state, KeyQueues queues, Client
         }
 
         if (call.States is [var first, ..] && PartKeys.IsRecord(first.Key)
-            && PartRecords.LacksResults(state.Reserved.Parts, next[0], call.States))
+            && PartRecords.LacksResults(state.Reserved, next[0], call.States))
             return Refuse(call, Refusal.Busy, effects);
 
         if (call.Kind == CallKind.Discard && next[0].Cells.IsLarge)
@@ -110,7 +110,7 @@ internal sealed class CallEvaluator(ReplicaState state, KeyQueues queues, Client
             case CallKind.Merge:
                 if (call.IsConditionalMerge && !MeetsCondition(call, 0, pending.Key, next))
                     return Refuse(call, Refusal.ConditionFailed, effects);
-                if (!state.Reserved.Parts.IsEmpty && Bypasses(call, pending.Key, next))
+                if (!state.Reserved.IsEmpty && Bypasses(call, pending.Key, next))
                     return Refuse(call, Refusal.Reserved, effects);
                 next = Merge(pending.Key, next, call.Set!, call.SeenBySender, time);
                 return true;
@@ -147,9 +147,9 @@ internal sealed class CallEvaluator(ReplicaState state, KeyQueues queues, Client
     /// they read. Its plain writes read nothing.
     /// </summary>
     private bool Bypasses(ReplicaCall merge, BucketKey key, SiblingSet held) => PartKeys.IsRecord(key)
-        ? PartRecords.LacksResults(state.Reserved.Parts, held, [new(key, merge.Set!)])
+        ? PartRecords.LacksResults(state.Reserved, held, [new(key, merge.Set!)])
         : !merge.Term.IsNone && merge.Replies.IsEmpty && !held.Context.Covers(merge.Set!.Context)
-            && state.Reserved.Parts.IsBypassedBy(key, merge.Set.Context);
+            && state.Reserved.IsBypassedBy(key, merge.Set.Context);
 
     /// <summary>Whether a quorum read of this replica would have told the leader nothing new about a key.</summary>
     private bool MeetsCondition(ReplicaCall merge, int keyIndex, BucketKey key, SiblingSet held) =>
@@ -164,7 +164,7 @@ internal sealed class CallEvaluator(ReplicaState state, KeyQueues queues, Client
     private SiblingSet Merge(BucketKey key, SiblingSet held, SiblingSet incoming, SeenEvents seenBySender, ReplicaTime time)
     {
         if (PartKeys.IsRecord(key))
-            return PartRecords.Merge(state.Reserved.Parts, key, held, incoming, seen: SeenAsPrimary);
+            return PartRecords.Merge(state.Reserved, key, held, incoming, seen: SeenAsPrimary);
         writes.Observe(held, incoming, time);
         var merged = MergeOf(held, incoming, seenBySender).Result();
         if (IsConflict(held, incoming, merged))

@@ -3,7 +3,7 @@ using KvStore.Core.Identity;
 namespace KvStore.Core.Replication;
 
 /// <summary>
-/// Counts the in-flight calls of a replica or acceptor by epoch. A fence has drained once no call of an older epoch remains;
+/// Counts the in-flight calls of a replica by epoch. A fence has drained once no call of an older epoch remains;
 /// calls of the same or a later epoch never delay it. Not thread-safe.
 /// </summary>
 internal sealed class InFlightCalls

@@ -267,17 +267,19 @@ internal sealed class PendingStores(ReplicaState state, KeyQueues queues, int sm
     /// </summary>
     private bool MayOvertakePart(PendingKey last)
     {
-        if (Proposals.IsEmpty || state.Reserved.Parts.IsEmpty)
+        if (Proposals.IsEmpty || state.Reserved.IsEmpty)
             return false;
         return IsPreparing(last) || Array.Exists(last.StoredWith, IsPreparing);
     }
 
-    private bool IsPreparing(PendingKey key) => state.Reserved.Parts.IsPreparing(key.Key);
+    private bool IsPreparing(PendingKey key) => state.Reserved.IsPreparing(key.Key);
 
     private void TrackReservations(PendingKey key)
     {
-        if (TransactionKeys.Contains(key.Key))
-            state.Reserved.Update(key.Key, key.StoredState, key.Storing);
+        if (!PartKeys.IsRecord(key.Key))
+            return;
+        var transaction = PartKeys.TransactionOf(key.Key);
+        state.Reserved.Update(transaction, key.StoredState ?? SiblingSet.Empty, key.Storing ?? SiblingSet.Empty);
     }
 
     private static void Announce(PendingKey pending, Proposal? proposal, List<ReplicaEffect> effects)

@@ -6,7 +6,6 @@ using KvStore.Core.Cells;
 using KvStore.Core.Clocks;
 using KvStore.Core.Identity;
 using KvStore.Core.Leaders;
-using KvStore.Core.Placement;
 using KvStore.Core.Transactions;
 
 namespace KvStore.Core.Replication;
@@ -135,7 +134,7 @@ internal sealed class Replica
     public HybridTimestamp LatestTimestamp(ReplicaTime time) => _writes.LatestTimestamp(time);
 
     /// <summary>The reservations that are stored here. The driver loads them whenever it opens the replica.</summary>
-    public ReservedKeys Reserved => _state.Reserved;
+    public HeldParts Reserved => _state.Reserved;
 
     /// <inheritdoc cref="RetiredEvents.Remaining"/>
     public VersionVector ToRetire => _retired.Remaining;
@@ -310,7 +309,7 @@ internal sealed class Replica
 
         // The reader must wait for the transaction. It may have seen the commit in another partition, and would now read the
         // value from before it.
-        return Reserved.RecordsOf(key).IsEmpty;
+        return Reserved.MarksOf(key).IsEmpty;
     }
 
     /// <summary>Returns this replica's reply to a read.</summary>
@@ -397,7 +396,7 @@ internal sealed class Replica
     public bool CanReap(SiblingSet set, ReplicaTime time) => _state.CanReap(set, time);
 
     /// <summary>Whether this replica agrees to reap a key. A reserved one stays, because a result may build on it.</summary>
-    public bool CanReap(BucketKey key, SiblingSet set, ReplicaTime time) => Reserved.RecordsOf(key).IsEmpty && CanReap(set, time);
+    public bool CanReap(BucketKey key, SiblingSet set, ReplicaTime time) => Reserved.MarksOf(key).IsEmpty && CanReap(set, time);
 
     /// <summary>Removes a deleted or expired key that all primaries agreed to reap, if its state is unchanged.</summary>
     /// <remarks>The incarnation continues: the key's clock is below the watermarks. Replies with Stored or Refused.</remarks>

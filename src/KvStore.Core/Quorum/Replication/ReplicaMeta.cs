@@ -32,7 +32,7 @@ public sealed record ReplicaMeta(
     /// </summary>
     public bool MustCompare { get; init; }
 
-    /// <summary>The highest term that the replica has promised. Always none below cluster version 4.</summary>
+    /// <summary>The highest term that the replica has promised.</summary>
     internal Term Term { get; init; }
 
     internal bool IsCompletePrimary => Role == ReplicaRole.Primary && IsWhole;

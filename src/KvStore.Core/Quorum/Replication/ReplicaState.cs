@@ -35,21 +35,21 @@ internal sealed class ReplicaState(ReplicaMeta stored, HashTree tree, ReplicaOpt
 
     public ReplyCache Replies { get; } = new(replies);
 
-    public ReservedKeys Reserved { get; } = new();
+    public HeldParts Reserved { get; } = new();
 
     public ReplicaRole Role => Meta.Role;
 
     /// <summary>Like <see cref="Origins"/>, it stops below the reserved dots, which no key has yet.</summary>
-    public SeenEvents Seen => Reserved.Parts.IsEmpty
+    public SeenEvents Seen => Reserved.IsEmpty
         ? new(Meta.Watermarks, Incarnation.LastDot)
-        : new(Reserved.Parts.Limit(Meta.Watermarks), Reserved.Parts.Limit(Incarnation.LastDot));
+        : new(Reserved.Limit(Meta.Watermarks), Reserved.Limit(Incarnation.LastDot));
 
-    public VersionVector Origins => Reserved.Parts.Limit(Incarnation.Origins(Meta.Origins));
+    public VersionVector Origins => Reserved.Limit(Incarnation.Origins(Meta.Origins));
 
     /// <summary>
     /// Returns the records that reserve a key. A fallback does not learn when a reservation ends, so it has none.
     /// </summary>
-    public ImmutableArray<BucketKey> ReservationsOf(BucketKey key) => Role == ReplicaRole.Primary ? Reserved.RecordsOf(key) : [];
+    public ImmutableArray<BucketKey> ReservationsOf(BucketKey key) => Role == ReplicaRole.Primary ? Reserved.MarksOf(key) : [];
 
     public ReadReply ReplyTo(BucketKey key, SiblingSet held) =>
         ReservationsOf(key) is { IsEmpty: false } records ? Meta.ReplyTo(held) with { ReservedBy = records } : Meta.ReplyTo(held);
@@ -216,7 +216,7 @@ internal sealed class ReplicaState(ReplicaMeta stored, HashTree tree, ReplicaOpt
         effects.Add(new ReplicaEffect.Damaged(key));
         // A cached reply implies that its change is stored here.
         Replies.Clear();
-        Reserved.Parts.ForgetEnds();
+        Reserved.ForgetEnds();
         _lostSinceBatch.Add(key);
         EndIncarnation(effects);
         _exchangedWith.Clear();
@@ -255,9 +255,9 @@ internal sealed class ReplicaState(ReplicaMeta stored, HashTree tree, ReplicaOpt
             _exchangedWith.Clear();
         if (role == Role)
             return;
-        Reserved.Parts.ForgetEnds();
+        Reserved.ForgetEnds();
         // A log forgets a commit without asking former primaries, so the results of the reserved dots may never arrive.
-        if (!Reserved.Parts.IsEmpty)
+        if (!Reserved.IsEmpty)
             EndIncarnation(effects);
         _hasDiscardedData = true;
         Meta = Meta with

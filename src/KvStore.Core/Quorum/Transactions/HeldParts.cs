@@ -6,7 +6,7 @@ namespace KvStore.Core.Transactions;
 
 /// <summary>
 /// A replica's index of its <see cref="PreparedPart"/>s, and its memory of those that it has ended. Owned by one
-/// <see cref="ReservedKeys"/>; not thread-safe.
+/// replica; not thread-safe.
 /// <para>Invariants: (1) a part is held from the moment that it is computed until its end is stored; (2) the replica claims to
 /// have seen no dot of a held part, because the result would otherwise count as reaped; (3) if a committed part counts as ended,
 /// its results are merged here.</para>
@@ -34,7 +34,7 @@ internal sealed class HeldParts
         _entries.TryGetValue(transaction, out var entries) ? entries.Select(static entry => entry.Part) : [];
 
     public ImmutableArray<BucketKey> MarksOf(BucketKey key) =>
-        ImmutableArray.CreateRange(EntriesOf(key), static entry => entry.Mark);
+        IsEmpty ? [] : ImmutableArray.CreateRange(EntriesOf(key), static entry => entry.Mark);
 
     /// <summary>Whether a part that reserves the key has yet to reach the disk.</summary>
     public bool IsPreparing(BucketKey key) => EntriesOf(key).Any(static entry => !entry.IsStored);

@@ -17,7 +17,7 @@ internal sealed class PartEvaluator(ReplicaState state, ClientWrites writes)
     /// <summary>Leaves room for the clocks and the unchanged keys. A record is sent as one state.</summary>
     private const int MaxRecordBytes = BatchLimits.MaxWrittenBytes + 8 * 1024 * 1024;
 
-    private HeldParts Parts => state.Reserved.Parts;
+    private HeldParts Parts => state.Reserved;
 
     /// <summary>Computes the next states of the batch's keys, and those to replicate.</summary>
     public Refusal Run(CommandBatch batch, PartStep step, Span<SiblingSet> next, ReplicaTime time)

@@ -27,6 +27,6 @@ internal enum InterestKind : byte
     Prefix = 1,
     Expiries = 2,
 
-    /// <summary>Selects no key, but carries a <see cref="WaitPlace"/>. From cluster version 5.</summary>
+    /// <summary>Selects no key, but carries a <see cref="WaitPlace"/>.</summary>
     Place = 3,
 }

@@ -40,7 +40,7 @@ internal sealed record RestoreBatch(ImmutableArray<RestoredKey> Keys, bool Repla
 
     /// <summary>
     /// Whether the keys are not written, and only name partitions of a strong bucket. Clients' writes there continue above the
-    /// keys' version, so that no fencing token that was issued after the backup is issued again. From cluster version 5.
+    /// keys' version, so that no fencing token that was issued after the backup is issued again.
     /// </summary>
     public bool RaisesFloor { get; init; }
 

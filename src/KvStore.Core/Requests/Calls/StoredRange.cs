@@ -2,9 +2,7 @@ using KvStore.Core.Identity;
 
 namespace KvStore.Core.Calls;
 
-/// <summary>
-/// Makes a listing return the states of a partition in stored order, as a <see cref="StoredPage"/>. From cluster version 6.
-/// </summary>
+/// <summary>Makes a listing return the states of a partition in stored order, as a <see cref="StoredPage"/>.</summary>
 /// <param name="After">The key after which the page begins; none for the first page.</param>
 internal sealed record StoredRange(Key After)
 {

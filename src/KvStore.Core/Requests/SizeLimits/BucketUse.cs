@@ -18,9 +18,6 @@ internal sealed class BucketUse(BucketDefinition bucket, UseRecord? recent)
     /// <summary>The record in which reads count; null if they do not.</summary>
     public UseRecord? Reads { get; } = bucket.EvictBy == EvictionOrder.Lrm ? null : recent;
 
-    /// <summary>Whether every node refuses its own commands on copies of keys. Release 0.4.0 leaves that to leaders.</summary>
-    public bool OriginsJudgeCopies { get; set; }
-
     /// <summary>The reason to refuse writes that add data, or null.</summary>
     public string? WhyFull
     {

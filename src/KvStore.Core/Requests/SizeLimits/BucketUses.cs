@@ -34,9 +34,7 @@ internal sealed class BucketUses
         _byName = limited.ToDictionary(bucket => bucket.Name, bucket =>
         {
             var recent = RecordFor(bucket, share);
-            var use = Of(bucket) is { } known && known.Recent == recent ? known : new BucketUse(bucket, recent);
-            use.OriginsJudgeCopies = ring.Level >= ClusterVersion.V6;
-            return use;
+            return Of(bucket) is { } known && known.Recent == recent ? known : new BucketUse(bucket, recent);
         });
     }
 

@@ -9,10 +9,7 @@ internal abstract record RegisterCommand
     {
     }
 
-    /// <summary>
-    /// The expiry of the written value, in milliseconds since 1970 (UTC); 0 for never. Requires
-    /// <see cref="Placement.ClusterVersion.Commands"/>.
-    /// </summary>
+    /// <summary>The expiry of the written value, in milliseconds since 1970 (UTC); 0 for never.</summary>
     public long ExpiresAt { get; init; }
 
     /// <summary>Reads the key.</summary>

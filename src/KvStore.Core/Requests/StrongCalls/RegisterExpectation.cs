@@ -7,23 +7,23 @@ internal abstract record RegisterExpectation
     {
     }
 
-    public abstract bool Matches(RegisterValue value);
+    public abstract bool Matches(VersionedData value);
 
     /// <summary>No value: never written, or deleted.</summary>
     public sealed record IsAbsent : RegisterExpectation
     {
-        public override bool Matches(RegisterValue value) => value.Data is null;
+        public override bool Matches(VersionedData value) => value.Data is null;
     }
 
     /// <summary>The key has this version, which an earlier reply reported.</summary>
     public sealed record HasVersion(ulong Version) : RegisterExpectation
     {
-        public override bool Matches(RegisterValue value) => value.Version == Version;
+        public override bool Matches(VersionedData value) => value.Version == Version;
     }
 
     /// <summary>Exactly these bytes.</summary>
     public sealed record HasData(ReadOnlyMemory<byte> Data) : RegisterExpectation
     {
-        public override bool Matches(RegisterValue value) => value.Data is { } data && data.Span.SequenceEqual(Data.Span);
+        public override bool Matches(VersionedData value) => value.Data is { } data && data.Span.SequenceEqual(Data.Span);
     }
 }

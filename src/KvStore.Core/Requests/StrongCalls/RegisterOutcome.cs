@@ -8,12 +8,12 @@ internal abstract record RegisterOutcome
     }
 
     /// <summary>Done: a read, or a change that took effect once. <paramref name="Value"/> is the value right after it.</summary>
-    public sealed record Done(RegisterValue Value, ulong Version) : RegisterOutcome;
+    public sealed record Done(VersionedData Value, ulong Version) : RegisterOutcome;
 
     /// <summary>A compare-and-set found something else; nothing was changed. <paramref name="Value"/> is what it found.</summary>
-    public sealed record Mismatch(RegisterValue Value) : RegisterOutcome;
+    public sealed record Mismatch(VersionedData Value) : RegisterOutcome;
 
-    /// <summary>Definitely not done: no acceptor was asked to accept the new value.</summary>
+    /// <summary>Definitely not done: no primary was asked to accept the new value.</summary>
     public sealed record NotDone(RegisterFailure Reason) : RegisterOutcome;
 
     /// <summary>It may have taken effect, now or later; the same request id may be tried again safely.</summary>

@@ -8,13 +8,10 @@ namespace KvStore.Core.Transactions;
 /// </summary>
 internal enum StepOutcome : byte
 {
-    /// <summary>The transaction has a reservation in this partition.</summary>
-    Reserved = 0,
-
     /// <summary>The transaction has no reservation in this partition.</summary>
     Released = 1,
 
-    /// <summary>The transaction is committed. If this step has run a part, the result has that part's reply.</summary>
+    /// <summary>The transaction is committed.</summary>
     Committed = 2,
 
     /// <summary>An abort is recorded, or the bucket has been emptied since the transaction began.</summary>

@@ -3,45 +3,14 @@ using KvStore.Core.Identity;
 
 namespace KvStore.Core.Transactions;
 
-/// <summary>
-/// The request of a <see cref="TransactionStep"/>. The numbers are sent between nodes. Those from <see cref="Prepare"/> belong to
-/// transactions that a log decides, and need cluster version 5. The others, except for the two that wait, belong to the sloppy
-/// commit of releases 0.3.0 and 0.4.0.
-/// </summary>
+/// <summary>The request of a <see cref="TransactionStep"/>. The numbers are sent between nodes, and never reused.</summary>
 internal enum StepKind : byte
 {
-    /// <summary>Checks that a part can run, and stores its reservation.</summary>
-    Reserve = 0,
-
-    /// <summary>Runs the deciding part and records the commit, unless an abort is recorded.</summary>
-    Decide = 1,
-
-    /// <summary>Repairs and returns the recorded decision, or records an abort if there is none.</summary>
-    Resolve = 2,
-
-    /// <summary>Runs a reserved part and ends its reservation.</summary>
-    Commit = 3,
-
-    /// <summary>Ends a reservation without running its part.</summary>
-    Abort = 4,
-
-    /// <summary>Returns whether a reservation still exists. If not, repairs the replicas that believe so.</summary>
-    Inspect = 5,
-
-    /// <summary>Removes a decision that no reservation needs any more.</summary>
-    Forget = 6,
-
     /// <summary>Does nothing, once the key is not reserved.</summary>
     AwaitRead = 7,
 
     /// <summary>Like <see cref="AwaitRead"/>, and leaves time for a plain write before the next reservation.</summary>
     AwaitWrite = 8,
-
-    /// <summary>Like <see cref="Reserve"/>, but fails if a key is reserved.</summary>
-    TryReserve = 9,
-
-    /// <summary>Like <see cref="Decide"/>, for keys that the transaction has reserved itself. From cluster version 5.</summary>
-    DecideReserved = 10,
 
     /// <summary>Waits for a part's keys, runs it, and stores its result in a reservation on a majority.</summary>
     Prepare = 11,
@@ -71,7 +40,7 @@ internal sealed record TransactionStep(StepKind Kind, RequestId Transaction)
     public TransactionStep(StepKind kind, TransactionName name)
         : this(kind, name.Id) => Name = name;
 
-    /// <summary>Set if <see cref="IsDecidedByLog"/>.</summary>
+    /// <summary>Set unless <see cref="IsWait"/>.</summary>
     public TransactionName Name { get; }
 
     /// <summary>Orders a transaction's steps, which may arrive late. A reservation replaces those of lower rounds.</summary>
@@ -86,26 +55,25 @@ internal sealed record TransactionStep(StepKind Kind, RequestId Transaction)
     /// <summary>For <see cref="StepKind.Finish"/>: whether a reservation may be on fewer than a majority.</summary>
     public bool IsRecovery { get; init; }
 
-    /// <summary>For a reservation that no log decides: a key in the deciding partition.</summary>
-    public Key Decider { get; init; }
-
-    /// <summary>For <see cref="StepKind.Inspect"/>: the keys that the part changes.</summary>
-    public IReadOnlyList<Key> ChangedKeys { get; init; } = [];
-
-    /// <summary>For a reservation or a decision: the part's encoded commands.</summary>
+    /// <summary>For a part: its encoded commands.</summary>
     public ReadOnlyMemory<byte> Commands { get; init; }
 
-    public bool HasPart => Kind is StepKind.Reserve or StepKind.TryReserve or StepKind.Decide or StepKind.DecideReserved
-        or StepKind.Prepare or StepKind.TryPrepare or StepKind.Read;
+    public bool HasPart => Kind is StepKind.Prepare or StepKind.TryPrepare or StepKind.Read;
 
-    public bool IsDecidedByLog => Kind >= StepKind.Prepare;
+    /// <summary>Whether it only waits for a key, and belongs to no transaction.</summary>
+    public bool IsWait => Kind is StepKind.AwaitRead or StepKind.AwaitWrite;
 
     public ReadOnlyMemory<byte> Encode()
     {
-        var fields = new FieldBuffer(Commands.Length + Decider.Length + 64);
+        var fields = new FieldBuffer(Commands.Length + 64);
         fields.Number(InvocationFormat.TransactionStep);
         fields.Number((byte)Kind);
-        if (IsDecidedByLog)
+        if (IsWait)
+        {
+            fields.Number(Transaction.Session);
+            fields.Number(Transaction.Sequence);
+        }
+        else
         {
             Name.Write(fields);
             fields.Count(Round);
@@ -113,14 +81,6 @@ internal sealed record TransactionStep(StepKind Kind, RequestId Transaction)
             Decision.Write(fields);
             fields.Flag(IsRecovery);
         }
-        else
-        {
-            fields.Number(Transaction.Session);
-            fields.Number(Transaction.Sequence);
-        }
-
-        if (Kind is StepKind.Reserve or StepKind.TryReserve) fields.Bytes(Decider.Span);
-        if (Kind is StepKind.Inspect) fields.Keys(ChangedKeys);
         fields.Bytes(Commands.Span);
         return fields.Written;
     }
@@ -131,6 +91,7 @@ internal sealed record TransactionStep(StepKind Kind, RequestId Transaction)
         var fields = new FieldReader(bytes);
         fields.Require(fields.Number() == InvocationFormat.TransactionStep);
         var kind = (StepKind)fields.Count((long)StepKind.Finish);
+        fields.Require(Enum.IsDefined(kind));
         var step = kind >= StepKind.Prepare
             ? new TransactionStep(kind, TransactionName.Read(ref fields))
             {
@@ -140,12 +101,7 @@ internal sealed record TransactionStep(StepKind Kind, RequestId Transaction)
                 IsRecovery = fields.Flag(),
                 Commands = fields.Bytes(),
             }
-            : new TransactionStep(kind, new RequestId(fields.Number(), fields.Number()))
-            {
-                Decider = kind is StepKind.Reserve or StepKind.TryReserve ? fields.Key() : default,
-                ChangedKeys = kind is StepKind.Inspect ? fields.Keys() : [],
-                Commands = fields.Bytes(),
-            };
+            : new TransactionStep(kind, new RequestId(fields.Number(), fields.Number())) { Commands = fields.Bytes() };
         return fields.IsDone ? step : null;
     }
 

@@ -3,7 +3,7 @@ using System.Globalization;
 using System.Text.Json;
 using KvStore.Commands.Calls;
 using KvStore.Core.Objects;
-using KvStore.Core.Placement;
+using KvStore.Core.RollingUpgrade;
 using KvStore.Listeners.Keys;
 using Microsoft.AspNetCore.Http;
 
@@ -68,7 +68,7 @@ internal static class ObjectPages
     {
         if (page.Next is not { } name) return null;
         var isByScore = page.Type == ObjectType.SortedSet && order != PageOrder.Stored;
-        var needsIndex = name.Length > LongestName || (isByScore && level < ClusterVersion.V7);
+        var needsIndex = name.Length > LongestName || (isByScore && !Version7.PagesAfterMembers(level));
         if (needsIndex) return $"{ByIndex}{page.NextIndex}";
         return isByScore
             ? ByScore + Base64Url.EncodeToString([.. page.Members[^1].Value.Span, .. name.Span])

@@ -2,10 +2,9 @@ using KvStore.Commands;
 using KvStore.Commands.Objects;
 using KvStore.Commands.Streams;
 using KvStore.Commands.Transactions;
-using KvStore.Core.Announcements;
 using KvStore.Core.Buckets;
 using KvStore.Core.Identity;
-using KvStore.Core.Placement;
+using KvStore.Core.RollingUpgrade;
 using KvStore.Listeners.Keys;
 using KvStore.Listeners.Resp.Commands;
 using KvStore.Listeners.Runtime;
@@ -63,7 +62,7 @@ internal sealed class BlockingCommands(KeyAccess keys)
         {
             Clients = _clients,
             MovesInTransaction = isTransaction,
-            MayPopSeen = keys.Spaces.Ring.Level >= ClusterVersion.V7,
+            MayPopSeen = Version7.PopsSeenElements(keys.Spaces.Ring.Level),
             RunAtomically = form => runner.Run(
                 bucket, CommandTable.Find(form.Name)!.Parse(new Arguments(form)), form, origin, CancellationToken.None),
         };
@@ -106,7 +105,6 @@ internal sealed class BlockingCommands(KeyAccess keys)
 
     private Outcome<BucketDefinition> BucketOf(RespRequest request, IReadOnlyList<ReadOnlyMemory<byte>> names)
     {
-        if (keys.Spaces.NotServing is { } notServing) return notServing;
         if (names.Count > MaxKeys) return TooManyKeys;
         foreach (var name in names)
         {

@@ -63,7 +63,7 @@ internal static class ConfigCommand
     private static ConfigParameter KeyspaceEvents(KeySpaces spaces) =>
         new("notify-keyspace-events", _ => EventClassNames.Format(spaces.Gateway.Announcements.Events.Classes))
         {
-            Check = text => EventClassNames.TryParse(text, out _) ?? spaces.NotServing?.Text,
+            Check = text => EventClassNames.TryParse(text, out _),
             Set = async (_, text) =>
             {
                 EventClassNames.TryParse(text, out var classes);

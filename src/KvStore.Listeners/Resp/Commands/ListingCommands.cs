@@ -137,7 +137,6 @@ internal static class ListingCommands
                 $"this connection has selected a database that does not exist, and {request.Name} would empty database 0; "
                 + "nothing was done, SELECT 0 first if that is intended");
         }
-        if (spaces.NotServing is { } notServing) return RespArguments.Error(notServing);
         var change = request.Name == "FLUSHALL" && request.Session.DatabaseCount > 1
             ? new BucketChange.Empty(request.Session.Bucket) { WithDatabases = true }
             : new BucketChange.Empty(request.Bucket);

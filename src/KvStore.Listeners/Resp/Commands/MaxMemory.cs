@@ -1,7 +1,6 @@
 using System.Globalization;
 using KvStore.Core.Accounts;
 using KvStore.Core.Buckets;
-using KvStore.Core.Placement;
 using KvStore.Listeners.Keys;
 
 namespace KvStore.Listeners.Resp.Commands;
@@ -57,9 +56,7 @@ internal static class MaxMemory
             var (name, value) = (RespArguments.Text(request.Arguments[i]), RespArguments.Text(request.Arguments[i + 1]));
             if (name.Equals(Size, StringComparison.OrdinalIgnoreCase)) change = change with { MaxBytes = BytesOf(value) };
             if (!name.Equals(Policy, StringComparison.OrdinalIgnoreCase)) continue;
-            // Release 0.4.0 accepts every policy and evicts by recent use, so a cluster that has such nodes still does.
-            var hasOrders = listener.Spaces.Ring.Level >= ClusterVersion.V6;
-            change = change with { WhenFull = ActionOf(value), EvictBy = hasOrders ? OrderOf(value) : null };
+            change = change with { WhenFull = ActionOf(value), EvictBy = OrderOf(value) };
         }
         var isUnchanged = (change.MaxBytes ?? bucket.MaxBytes) == bucket.MaxBytes
             && (change.WhenFull ?? bucket.WhenFull) == bucket.WhenFull && (change.EvictBy ?? bucket.EvictBy) == bucket.EvictBy;

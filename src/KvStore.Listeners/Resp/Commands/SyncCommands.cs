@@ -90,7 +90,6 @@ internal sealed class SyncCommands(KeySpaces spaces)
 
     private RespReply Sync(RespRequest request) =>
         !request.Session.SyncOptions.HasFlag(SyncOptions.EndMarker | SyncOptions.FileOnly) ? NotForReplicas
-        : spaces.NotServing is { } notServing ? RespArguments.Error(notServing)
         : new RespReply.Streamed(Transfer(new RdbTransfer(spaces, request.Session), request.Cancelled));
 
     /// <summary>The limit is checked here, because a connection may close before it reads any of its reply.</summary>

@@ -38,7 +38,6 @@ internal sealed class TransferCommands(KeyAccess keys)
         if (!keys.Find(request, transfer.Source).TryGet(out var source, out var problem)
             || !keys.Find(request with { Bucket = bucket }, transfer.Destination).TryGet(out var destination, out problem))
             return RespArguments.Error(problem);
-        if (keys.Spaces.NotServing is { } notServing) return RespArguments.Error(notServing);
         return Replies.Of(await new KeyMover(keys.Spaces.Gateway).Run(transfer, source.Key, destination.Key));
     }
 }

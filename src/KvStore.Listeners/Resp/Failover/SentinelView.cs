@@ -1,4 +1,3 @@
-using KvStore.Core.Placement;
 using KvStore.Listeners.Resp.Slots;
 using KvStore.Node;
 
@@ -26,7 +25,7 @@ internal sealed record SentinelView(IReadOnlyList<SlotNode> Ready, IReadOnlyList
             if (node.DescriptionOf(id) is not { } told || SlotNode.Of(id, told.Redis, isSlow: false) is not { } port) continue;
             var isSelf = id == node.Settings.Id;
             if (isSelf ? node.Readiness.WhyNotReady() is null : !told.IsUnready) ready.Add(port);
-            if (!isSelf && told.Level >= ClusterVersion.V5) sentinels.Add(port);
+            if (!isSelf) sentinels.Add(port);
         }
         return new SentinelView(ready, sentinels);
     }

@@ -67,7 +67,6 @@ internal sealed class PubSubCommands
 
     private async ValueTask<RespResult> Subscribe(RespRequest request, TopicKind kind)
     {
-        if (_listener.Spaces.NotServing is { } notServing) return RespArguments.Error(notServing);
         if (PublishErrors.Of(request.Arguments.Max(name => name.Length)) is { } refused) return Replies.Of(refused);
         var topics = request.Arguments.Select(name => new Topic(kind, name)).ToList();
         if (_subscribers.TrySubscribe(request.Session, topics) is not { } counts)
@@ -103,7 +102,6 @@ internal sealed class PubSubCommands
     private async ValueTask<RespResult> Publish(RespRequest request, TopicKind kind)
     {
         var (channel, payload) = (request.Arguments[0], request.Arguments[1]);
-        if (_listener.Spaces.NotServing is { } notServing) return RespArguments.Error(notServing);
         if (PublishErrors.Of(channel.Length, payload.Length, _listener.Spaces.Gateway.MaxValueBytes) is { } refused)
             return Replies.Of(refused);
         var topic = new Topic(kind, channel);

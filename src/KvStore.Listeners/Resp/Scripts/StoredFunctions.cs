@@ -51,7 +51,6 @@ internal sealed class StoredFunctions(KeySpaces spaces)
     public async Task<Problem?> Change(
         bool again, Func<IReadOnlyCollection<FunctionLibrary>, Outcome<FunctionLibrary[]>> change, CancellationToken cancelled)
     {
-        if (spaces.NotServing is { } notServing) return notServing;
         for (var i = 0; i < MaxTries; i++)
         {
             if (!(await Read(All, cancelled)).TryGet(out var before, out var problem)) return problem;

@@ -1,6 +1,6 @@
 using KvStore.Commands;
 using KvStore.Core.Identity;
-using KvStore.Core.Placement;
+using KvStore.Core.RollingUpgrade;
 using KvStore.Listeners.Resp.Commands;
 
 namespace KvStore.Listeners.Resp.Tracking;
@@ -58,7 +58,8 @@ internal sealed class TrackedCommands(TrackingTable table, KeyAccess access)
     {
         var client = request.IsTracked ? request.Session.Tracking : null;
         if (client is not null) await table.Track(client, KeysOf(command, request, Reads));
-        var listsReads = client is not null && Runs(command, request, IsScript) && access.Spaces.Ring.Level >= ClusterVersion.V7;
+        var listsReads = client is not null && Runs(command, request, IsScript)
+            && Version7.ListsScriptReads(access.Spaces.Ring.Level);
         if (listsReads) request = request with { ScriptReads = new ScriptReads() };
 
         var began = table.NextMoment();

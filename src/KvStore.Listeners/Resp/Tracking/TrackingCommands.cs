@@ -16,7 +16,6 @@ internal sealed class TrackingCommands(TrackingTable table, KeySpaces spaces, Re
                 id => connections.Find(id) is { } target && request.Session.Login.Oversees(target.Login));
             switch (RespArguments.Keyword(request.Arguments[1]))
             {
-                case "ON" when spaces.NotServing is { } notServing: return RespArguments.Error(notServing);
                 case "ON":
                     Enable(request, options.After(request.Session.Tracking?.Options));
                     await spaces.Gateway.Announcements.Confirm();

@@ -2,7 +2,6 @@ using Akka.Event;
 using KvStore.Core.Clocks;
 using KvStore.Core.Identity;
 using KvStore.Core.Membership;
-using KvStore.Core.Placement;
 using KvStore.Node.Links;
 using KvStore.Node.Membership;
 
@@ -20,7 +19,7 @@ internal sealed class ClockExchange(NodeClock clock, CurrentRing ring, Peers pee
     /// </summary>
     public IEnumerable<NodeId> Unread =>
         ring.Value!.Members.Select(member => member.Id)
-            .Where(peer => peers.ClusterVersionOf(peer) >= ClusterVersion.V4 && !clock.Cluster.Knows(peer));
+            .Where(peer => peers.IsLinked(peer) && !clock.Cluster.Knows(peer));
 
     /// <param name="answered">The stamp of the message that is being answered, if any.</param>
     public ClockStamp Stamp(ClockStamp? answered) =>

@@ -32,11 +32,7 @@ internal sealed class PartitionClock(NodeClock clock, CurrentRing current, Peers
     private void Compute(ClusterTime cluster, Ring ring, long now)
     {
         _majority = cluster.MajorityOf(
-            ring.PreferenceList(partition, ring.Replicas).Primaries, peers.Self, _willReport ??= WillReport, now);
+            ring.PreferenceList(partition, ring.Replicas).Primaries, peers.Self, _willReport ??= peers.IsLinkUsable, now);
         (_cluster, _ring, _computedAt) = (cluster, ring, now);
     }
-
-    /// <summary>A release before 0.3.0 never sends its clock.</summary>
-    private bool WillReport(NodeId peer) =>
-        peers.IsLinked(peer) ? peers.ClusterVersionOf(peer) >= ClusterVersion.V4 : peers.IsLinkUsable(peer);
 }

@@ -76,8 +76,7 @@ internal sealed class HealthActor : ReceiveActor, IWithTimers
         // Before the links are read, so that a request sent after that is not missed.
         _current.WakeOnActivity(Self);
         _peers.Clear();
-        // Nodes of earlier releases do not answer probes.
-        if (_node.Ring.Value is { Level: >= ClusterVersion.V4 } ring)
+        if (_node.Ring.Value is { } ring)
         {
             foreach (var member in ring.Members)
             {
@@ -99,7 +98,7 @@ internal sealed class HealthActor : ReceiveActor, IWithTimers
         var transit = _node.Ring.Value is { } current ? Transit.Of(current, distances, _isHealthy) : default;
         (_current.IsCutOff, _current.Transit) = (_table.IsCutOff, transit);
         (_table.IsLoaded, var seesLag) = _onLag(_table.Lag with { Transit = transit });
-        if (seesLag && _node.Ring.Value is { Level: >= ClusterVersion.V5 }) ReportLag();
+        if (seesLag && _node.Ring.Value is not null) ReportLag();
         _isIdle = _table.IsIdle;
         var whenIdle = distances.IsEmpty ? _node.Settings.Timeouts.GossipInterval : _table.MeasureEvery;
         Timers.StartSingleTimer(Tick.Instance, Tick.Instance, _isIdle ? whenIdle : _table.TickInterval);

@@ -51,8 +51,8 @@ internal sealed class NodeReadiness(ClusterContext node, Func<string?> whyClosed
     public bool Advertise()
     {
         var isReady = WhyNotReady() is null;
-        var (own, isUnready) = (node.Descriptions.Own, !isReady && Ring.Level >= ClusterVersion.V5);
-        if (own.IsUnready != isUnready) node.Descriptions.Own = own with { IsUnready = isUnready };
+        var own = node.Descriptions.Own;
+        if (own.IsUnready == isReady) node.Descriptions.Own = own with { IsUnready = !isReady };
         return isReady;
     }
 

@@ -2,7 +2,6 @@ using KvStore.Core.Health;
 using KvStore.Core.Identity;
 using KvStore.Core.Membership;
 using KvStore.Core.PartitionLogs;
-using KvStore.Core.Placement;
 using KvStore.Node.Membership;
 
 namespace KvStore.Node.Health;
@@ -47,15 +46,15 @@ internal static class NodeSafety
     public static NodeDescription OwnDescription(ClusterContext node)
     {
         var parts = node.Descriptions;
-        var own = parts.Own with
+        return parts.Own with
         {
             Disk = parts.OwnDisk,
             HintsFor = [.. parts.OwnHintsFor],
             IsDrained = parts.IsDrained,
             Lag = parts.OwnLag ?? LagAtStart(node),
+            Copies = OwnCopies(node),
+            DataSet = node.DataSetId,
         };
-        if (node.Ring.Value!.Level < ClusterVersion.V5) return own;
-        return own with { Copies = OwnCopies(node), DataSet = node.DataSetId };
     }
 
     /// <summary>A new primary that is still being filled is not a copy yet, so it is not reported.</summary>

@@ -2,7 +2,6 @@ using System.Diagnostics;
 using Akka.Actor;
 using KvStore.Core.Identity;
 using KvStore.Core.Images;
-using KvStore.Core.Placement;
 using KvStore.Node.Actors;
 using KvStore.Node.Disk;
 using KvStore.Node.Links;
@@ -52,7 +51,7 @@ internal sealed class ImagesActor : ReceiveActor, IWithTimers
         if (!ring.Contains(peer) || request.Message is not ImageProtocol.ImageEnvelope envelope) return;
         switch (envelope.Message)
         {
-            case ImageMessage.Open open when ring.Level < ClusterVersion.V6 || open.Partition.Value >= ring.PartitionCount:
+            case ImageMessage.Open open when open.Partition.Value >= ring.PartitionCount:
                 _context.Send(peer, new ImageMessage.Refused(open.Fetch, ImageFailure.NotReady));
                 break;
             case ImageMessage.Open open:

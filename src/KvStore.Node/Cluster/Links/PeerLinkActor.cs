@@ -6,12 +6,14 @@ using KvStore.Core.Gossip;
 using KvStore.Core.Identity;
 using KvStore.Core.Links;
 using KvStore.Core.Placement;
+using KvStore.Core.RollingUpgrade;
 using KvStore.Data;
 using KvStore.Node.Actors;
 using KvStore.Node.Addresses;
 using KvStore.Node.Disk;
 using KvStore.Node.Gossip;
 using KvStore.Node.Membership;
+using KvStore.Node.RingOwner;
 using KvStore.Transport.Loop;
 using KvStore.Wire;
 
@@ -58,7 +60,7 @@ internal sealed class PeerLinkActor : UntypedActor, IWithTimers
 
     private TimeSpan Now => _clock.MonotonicClock;
 
-    private int CurrentClusterVersion => _ring.Value?.Level ?? ClusterVersion.First;
+    private int CurrentClusterVersion => _ring.Value?.Level ?? ClusterVersion.Lowest;
 
     public static Props Props(
         PeerIdentity self, PeerAddress peer, LinkOptions options, LinkDispatcher dispatcher, LinkCounters counters,
@@ -72,6 +74,7 @@ internal sealed class PeerLinkActor : UntypedActor, IWithTimers
     {
         Context.System.EventStream.Subscribe(Self, typeof(DisassociatedEvent));
         Context.System.EventStream.Subscribe(Self, typeof(AssociationErrorEvent));
+        Context.System.EventStream.Subscribe(Self, typeof(CurrentRing.PeerTooOld));
         Timers.StartPeriodicTimer(Tick.Instance, Tick.Instance, _options.GreetEvery);
         _router.Start();
         _link.Start(Now, _effects);
@@ -160,14 +163,16 @@ internal sealed class PeerLinkActor : UntypedActor, IWithTimers
                 OnBlocked(block.From.Contains(_peer.Node));
                 break;
             case ConnectionEvent.Outdated outdated:
-                if (CurrentClusterVersion < ClusterVersion.V4) outdated.DirectConnection.End();
-                else if (_router.Drain(outdated.DirectConnection)) _link.OnDraining(Now, _effects);
+                if (_router.Drain(outdated.DirectConnection)) _link.OnDraining(Now, _effects);
                 break;
             case ConnectionEvent connectionEvent:
                 if (_router.On(connectionEvent)) OnConnectionLost();
                 break;
             case DataSetReported reported:
                 OnDataSetReported(reported.DataSet);
+                break;
+            case CurrentRing.PeerTooOld old:
+                if (old.Peer == _peer.Node) _link.RefusePeer(old.Reason, _effects);
                 break;
             case Relocated:
                 _router.Stop();
@@ -358,6 +363,8 @@ internal sealed class PeerLinkActor : UntypedActor, IWithTimers
                 (_peer.MaxClusterVersion, _peer.Process) = (opened.Peer.MaxClusterVersion, opened.Peer.Process);
                 _peer.OpenedAt = Now;
                 (_peer.IsOpen, _peer.IsAwaited, _peer.IsUnresponsive) = (true, false, false);
+                if (!Version7.HasServedRing(opened.Peer.MaxClusterVersion))
+                    _dispatcher.Ring?.Tell(new RingCommands.CheckRingOf(_peer.Node));
                 _dispatcher.Gossip?.Tell(new GossipActor.Connected(_peer.Node));
                 _dispatcher.PubSub?.Tell(PeersChanged.Instance);
                 _log.Info(

@@ -1,3 +1,5 @@
+using Akka.Event;
+using KvStore.Core.Identity;
 using KvStore.Core.Placement;
 using KvStore.Wire;
 
@@ -45,14 +47,22 @@ internal sealed class CurrentRing
             + "The version cannot be lowered. This node stops with its data intact. Start it without that setting.";
     }
 
-    /// <summary>Published on the event stream for a stored ring that a setting holds below the lowest served version.</summary>
-    public sealed record HeldTooLow(Ring Ring) : ILocalMessage
+    /// <summary>Published on the event stream if the cluster that this node would join has a ring that is not served.</summary>
+    public sealed record TooOld(Ring Ring) : ILocalMessage
     {
         /// <summary>The message for the operator.</summary>
         public string Message =>
-            $"{VersionGate.Requirement(Ring.Level)} kv-store.node.max-cluster-version (or max-level) forbids raising it. "
-            + "This node stops with its data intact. To stay at this version, start the previous release again. "
-            + "To upgrade, which cannot be undone, take a cold copy and remove the setting.";
+            $"This node cannot take part in its cluster: {ClusterVersion.WhyNotServed(Ring)}. It stops with its data intact. "
+            + "Finish the upgrade of the members to release 0.5.0, or stop them all and start them with this release.";
+    }
+
+    /// <summary>Published on the event stream for a peer that runs with a ring that is not served. Its link refuses it.</summary>
+    public sealed record PeerTooOld(NodeId Peer, Ring Ring) : ILocalMessage, IDeadLetterSuppression
+    {
+        /// <summary>The reason of the refusal, which both nodes log.</summary>
+        public string Reason =>
+            $"node {Peer} runs an earlier release: {ClusterVersion.WhyNotServed(Ring)}. "
+            + "Stop that node, and start it with the release of the upgraded nodes";
     }
 
     /// <summary>Published on the event stream when this node is no longer in the ring and has nothing left to serve.</summary>

@@ -55,8 +55,8 @@ internal sealed class AutomaticMembership(
         }
         var coordinator = members.MoveCoordinatorOf(ring);
         _absences.OnTick(context.Reachability.Absent, coordinator, clock.MonotonicClock);
-        if (_ticks % TicksBetweenMeasurements == 0 && ring.Level >= ClusterVersion.V5) context.MeasureDisk(self);
-        if (ring is { Membership: MembershipMode.Unset, Level: >= ClusterVersion.V5 } && context.WantsAutomaticMembership
+        if (_ticks % TicksBetweenMeasurements == 0) context.MeasureDisk(self);
+        if (ring.Membership == MembershipMode.Unset && context.WantsAutomaticMembership
             && coordinator == members.Self && !rings.IsProposing)
             proposals.ProposeAutomatic(ring.Next(membership: MembershipMode.Automatic));
         if (_ticks++ % TicksBetweenDecisions == 0) Decide(ring, acts: !ring.IsAutomatic || coordinator == members.Self);

@@ -52,12 +52,6 @@ internal sealed class AutomaticRingChanges(
         });
     }
 
-    public void EndMigration()
-    {
-        if (rings is { Current: { IsMigrating: true } ring, IsProposing: false })
-            proposals.ProposeAutomatic(RingSteps.EndMigration(ring));
-    }
-
     public void EndEpoch(RingCommands.EndEpoch request)
     {
         if (rings is { Current: { } ring, IsProposing: false } && ring.Epoch == request.Epoch)
@@ -139,7 +133,7 @@ internal sealed class AutomaticRingChanges(
     /// <summary>After a readmission, logs may end at different times, and may lack numbers that they gave out.</summary>
     private void ResumeLogs(Ring ring)
     {
-        var isDue = ring.Rewinds.Count < context.RequiredRewinds && ring.Level >= ClusterVersion.V5;
+        var isDue = ring.Rewinds.Count < context.RequiredRewinds;
         if (isDue && !rings.IsProposing) proposals.ProposeAutomatic(LogRewinds.ResumeAll(ring));
     }
 

@@ -1,6 +1,5 @@
 using Akka.Actor;
 using Akka.Event;
-using KvStore.Core.Buckets;
 using KvStore.Core.Health;
 using KvStore.Core.Identity;
 using KvStore.Core.Membership;
@@ -17,7 +16,7 @@ namespace KvStore.Node.RingOwner;
 /// replacement succeeds and changes nothing.</para>
 /// </summary>
 /// <param name="rings">The ring log.</param>
-/// <param name="members">Tells which cluster versions the members support.</param>
+/// <param name="members">This node's view of the members.</param>
 /// <param name="proposals">Proposes a change, and replies when it is settled.</param>
 /// <param name="context">The ring owner's dependencies.</param>
 /// <param name="children">Starts children of the ring owner.</param>
@@ -105,23 +104,16 @@ internal sealed class RingCommandHandler(
             plan = plan with { Warnings = [.. plan.Warnings, .. shortages] };
             if (LacksReceiver(plan) is { } objection) plan = plan with { Warnings = [.. plan.Warnings, objection] };
         }
-        return new RingCommands.Planned(plan, refusal is { } why ? RingRefusalMessages.Of(why, ring) : "");
+        return new RingCommands.Planned(plan, refusal is { } why ? RingRefusalMessages.Of(why) : "");
     }
 
     public void Commit(RingCommands.Commit commit, IActorRef requester)
     {
         if (rings.Current is not { } ring) requester.Tell(ReplyOf(RingRefusal.NotMember));
-        else if (ring.Buckets.Definitions.FirstOrDefault(bucket => PreventsMoves(ring, bucket)) is { } bucket)
-            requester.Tell(CannotMove(ring, bucket.Name, bucket.Quorum.N));
-        else if (ring.IsMigrating)
-            requester.Tell(Refused(
-                "Strong keys are being migrated to the format of this release, and cannot move meanwhile. Nothing was changed. "
-                + "Try again when kv status no longer reports the migration. It needs a majority of each key's primaries."));
         else if (_staged.NeedsPlan)
             requester.Tell(Refused(
                 "The staged changes have no plan yet. Nothing was changed. Run kv plan, review the plan, and then commit it."));
         else if (_staged.Commit(ring, commit.AcceptRisk, out var next) is { } refusal) requester.Tell(ReplyOf(refusal));
-        else if (ring.IsChanging && !CanEndInterruptedChange(next!)) requester.Tell(ReplyOf(RingRefusal.UpgradeNeeded));
         else if (!commit.AcceptRisk && LacksReceiver(_staged.Shown!) is { } objection)
             requester.Tell(Refused($"{objection} Nothing was changed. With --accept-risk, the change starts nevertheless."));
         else Propose(commit, requester, next!);
@@ -137,9 +129,6 @@ internal sealed class RingCommandHandler(
     public void ChangeBucket(RingCommands.ChangeBucket change, IActorRef requester)
     {
         if (rings.Current is not { } ring) requester.Tell(ReplyOf(RingRefusal.NotMember));
-        else if (ring.IsChanging && change.Change is BucketChange.Create { Policy: BucketPolicy.Strong } strong
-            && strong.Quorum.N != ring.Replicas && ring.Level < ClusterVersion.V4)
-            requester.Tell(CannotMove(ring, strong.Name, strong.Quorum.N));
         else if (change.Vacant is null && BucketRenewal.AtRisk(ring.Buckets, change.Change) is [_, ..] atRisk
             && context.Coordinator() is not null)
             children.ActorOf(EmptyBucketsCheck.Props(context, atRisk, change, requester, pausesWrites: false));
@@ -165,9 +154,6 @@ internal sealed class RingCommandHandler(
     {
         var mode = command.IsAutomatic ? MembershipMode.Automatic : MembershipMode.Manual;
         if (rings.Current is not { } ring) requester.Tell(ReplyOf(RingRefusal.NotMember));
-        else if (ring.Level < ClusterVersion.V5)
-            requester.Tell(Refused(
-                "Membership is manual below cluster version 5. Nothing was changed. Upgrade all nodes first; see kv status."));
         else Propose(command, requester, ring.Next(membership: mode));
     }
 
@@ -214,7 +200,7 @@ internal sealed class RingCommandHandler(
     private string? ProblemWithAbsentMembers(Ring ring, Ring next, bool renewsBuckets)
     {
         var absent = ring.Voters().Where(node => !members.IsLive(node)).ToList();
-        if (renewsBuckets) return BucketRenewal.ProblemOf(ring, absent);
+        if (renewsBuckets) return BucketRenewal.ProblemOf(absent);
 
         // This node is itself cut off, or has just started. The change is decided only if the majority is reachable after all,
         // so the nodes on this side are those that the majority would count as absent.
@@ -245,26 +231,8 @@ internal sealed class RingCommandHandler(
         if (!proposals.TryPropose(command, requester, next)) requester.Tell(ReplyOf(RingRefusal.ChangeInProgress));
     }
 
-    /// <summary>
-    /// Any member may direct the moves, and release 0.2.0 waits for lost members. The members' releases count, not the cluster
-    /// version, which cannot rise during a change.
-    /// </summary>
-    private bool CanEndInterruptedChange(Ring next) =>
-        next.Level >= ClusterVersion.V4
-            || next.Members.All(member => next.IsLost(member.Id) || members.HighestOf(member.Id) >= ClusterVersion.V4);
-
-    /// <summary>
-    /// The voters on a register follow the partition's move phases, which are defined only for the ring's own replica count.
-    /// </summary>
-    private static bool PreventsMoves(Ring ring, BucketDefinition bucket) =>
-        bucket.IsStrong && ring.CopiesOf(bucket) != ring.Replicas;
-
-    private RingCommands.Answered CannotMove(Ring ring, BucketName bucket, int copies) => Refused(
-        $"Bucket '{bucket}' is strong and has {copies} copies, but the ring has {ring.Replicas}. Such keys cannot move. "
-        + "Nothing was changed. Drop this bucket before you change the ring." + RingRefusalMessages.BeforeDrop(ring));
-
     private RingCommands.Answered ReplyOf(RingRefusal? refusal) =>
-        refusal is { } why ? Refused(RingRefusalMessages.Of(why, rings.Current)) : new(RingCommands.Outcome.Done, "", Epoch);
+        refusal is { } why ? Refused(RingRefusalMessages.Of(why)) : new(RingCommands.Outcome.Done, "", Epoch);
 
     private RingCommands.Answered Refused(string message) => new(RingCommands.Outcome.Refused, message, Epoch);
 }

@@ -123,14 +123,11 @@ internal static class RingCommands
     /// </summary>
     public sealed record AwaitEpoch(NodeId Node, RingEpoch AtLeast) : ILocalMessage;
 
-    /// <summary>Proposes that the migration of strong keys has ended. There is no reply, and the sender repeats it.</summary>
-    internal sealed class EndMigration : ILocalMessage
-    {
-        public static readonly EndMigration Instance = new();
-    }
-
     /// <summary>Proposes the next epoch, which voids the ballots of this one. There is no reply; the sender repeats it.</summary>
     internal sealed record EndEpoch(RingEpoch Epoch, bool Rewinds) : ILocalMessage;
+
+    /// <summary>Reports a new link to a peer whose ring may be too old to be served. There is no reply.</summary>
+    public sealed record CheckRingOf(NodeId Peer) : ILocalMessage;
 
     /// <summary>Resends the pending requests of a ring change, if this node directs one. There is no reply.</summary>
     public sealed class AdvanceMoves : ILocalMessage

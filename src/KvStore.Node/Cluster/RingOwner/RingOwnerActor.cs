@@ -72,6 +72,7 @@ internal sealed class RingOwnerActor : ReceivePersistentActor, IWithTimers
         Recover<RecoveryCompleted>(_ => OnRecovered());
         Command<NodeProtocol.RingLogEnvelope>(OnEnvelope);
         Command<RingCommands.EpochSeen>(seen => Run(effects => _rings.OnEpochSeen(seen.Node, seen.Epoch, effects)));
+        Command<RingCommands.CheckRingOf>(check => Run(effects => _rings.CheckRingOf(check.Peer, effects)));
         Command<RingCommands.AwaitEpoch>(m => Await(m.Node, m.AtLeast, isPeer: false));
         Command<NodeProtocol.AskEpoch>(m => Await(m.From, m.AtLeast, isPeer: true));
         Command<RoundTimer>(timer => Run(effects => _rings.OnTimer(timer.Number, effects)));
@@ -94,9 +95,6 @@ internal sealed class RingOwnerActor : ReceivePersistentActor, IWithTimers
     public ITimerScheduler Timers { get; set; } = null!;
 
     private NodeId Me => _context.Self.Id;
-
-    /// <summary>Whether serving the stored ring would require a migration that the operator has ruled out.</summary>
-    private bool IsHeldTooLow => _context.IsHeldBelowLowest && _recovered is { Level: < ClusterVersion.Lowest };
 
     public static Props Props(RingOwnerContext context) => LocalProps.Of(() => new RingOwnerActor(context));
 
@@ -129,7 +127,6 @@ internal sealed class RingOwnerActor : ReceivePersistentActor, IWithTimers
         Command<NodeProtocol.EpochReached>(reached => _confirmations.OnReached(reached.From, reached.Epoch));
         Command<EpochConfirmations.TimedOut>(late => _confirmations.End(late.Epoch));
         Command<RingCommands.AdvanceMoves>(_ => _automatic.AdvanceMoves());
-        Command<RingCommands.EndMigration>(_ => _automatic.EndMigration());
         Command<RingCommands.EndEpoch>(_automatic.EndEpoch);
         Command<ReplicaProtocol.ReplicaFenced>(_automatic.OnFenced);
         Command<ReplicaProtocol.ImagePrepared>(_automatic.OnImagePrepared);
@@ -152,9 +149,9 @@ internal sealed class RingOwnerActor : ReceivePersistentActor, IWithTimers
             PublishUnsupportedVersion(unsupported);
             return;
         }
-        if (IsHeldTooLow)
+        if (_recovered is { } stored && !ClusterVersion.IsServed(stored))
         {
-            Context.System.EventStream.Publish(new CurrentRing.HeldTooLow(_recovered!));
+            Context.System.EventStream.Publish(new CurrentRing.TooOld(stored));
             return;
         }
         Timers.StartPeriodicTimer(Tick.Instance, Tick.Instance, _context.TickInterval, _context.TickInterval);
@@ -197,7 +194,6 @@ internal sealed class RingOwnerActor : ReceivePersistentActor, IWithTimers
 
     private void OnEnvelope(NodeProtocol.RingLogEnvelope envelope)
     {
-        if (IsHeldTooLow) return;
         if (envelope.From != Me)
         {
             _sender.OnReceived(envelope.From, envelope.Stamp, Sender);
@@ -268,6 +264,12 @@ internal sealed class RingOwnerActor : ReceivePersistentActor, IWithTimers
                 break;
             case RingLogEffect.Outgrown outgrown:
                 PublishUnsupportedVersion(outgrown.Ring);
+                break;
+            case RingLogEffect.OldRingSeen old when _rings.Current is null:
+                Context.System.EventStream.Publish(new CurrentRing.TooOld(old.Ring));
+                break;
+            case RingLogEffect.OldRingSeen old:
+                Context.System.EventStream.Publish(new CurrentRing.PeerTooOld(old.From, old.Ring));
                 break;
             case RingLogEffect.StartTimer timer:
                 Timers.StartSingleTimer(nameof(RoundTimer), new RoundTimer(timer.Number), timer.Delay);

@@ -45,9 +45,6 @@ internal sealed record RingOwnerContext(
     /// <summary>The highest cluster version that this node supports.</summary>
     public int Highest { get; init; } = ClusterVersion.Highest;
 
-    /// <summary>Whether the operator holds the cluster below <see cref="ClusterVersion.Lowest"/>.</summary>
-    public bool IsHeldBelowLowest { get; init; }
-
     /// <summary>Returns the highest cluster version in a peer's handshake, or 0 if it is not connected.</summary>
     internal Func<NodeId, int> HandshakeVersionOf { get; init; } = _ => ClusterVersion.Most;
 

@@ -74,19 +74,14 @@ internal sealed class RingRecovery : IAsyncDisposable
             return $"{stranger} is not a member of the ring.";
         if (lost.Contains(self)) return "This node itself was given as lost. Run kv recover on a surviving node.";
         if (!ring.Contains(self)) return "This node is not a member of its ring any more.";
-        // Below this version, a running cluster cannot rewind a log, and its lost members keep the version from rising.
-        var rewinds = acceptsRisk && DisasterRecovery.CanRewind(ring);
-        if (!DisasterRecovery.IsNeeded(ring, lost) && !(rewinds && ring.Level < ClusterVersion.V5))
+        if (!DisasterRecovery.IsNeeded(ring, lost))
             return $"{rest} of {ring.Members.Length} members are left, which is a majority. Use kv remove or kv replace instead.";
-        if (rewinds) return null;
-        var after = DisasterRecovery.Recover(ring, lost);
-        var strong = ring.Buckets.Definitions.FirstOrDefault(bucket =>
-            bucket.IsStrong && !(DisasterRecovery.KeepsStrongKeys(ring, after, ring.CopiesOf(bucket))
-                && (!ring.IsMigratingBucket(bucket) || DisasterRecovery.KeepsStrongKeys(ring, after, bucket.Quorum.N))));
+        if (acceptsRisk || DisasterRecovery.KeepsStrongKeys(ring, DisasterRecovery.Recover(ring, lost))) return null;
+        var strong = ring.Buckets.Definitions.FirstOrDefault(bucket => bucket.IsStrong);
         return strong is null
             ? null
             : $"Bucket '{strong.Name}' is strong, and the remaining nodes may lack the latest values of its keys. "
-                + (DisasterRecovery.CanRewind(ring) ? "Add --accept-risk to continue with what they have. " : "")
+                + "Add --accept-risk to continue with what they have. "
                 + "You can bring a lost node back, or run kv backup on the others and restore it into a new cluster. "
                 + "Do not wipe them: see \"Back up the survivors\" in docs/operations/disaster-recovery.md.";
     }

@@ -40,17 +40,9 @@ internal static class RingRefusalMessages
         RingRefusal.TooOld =>
             "A new node runs an older release than the members, and does not support the cluster version. Nothing was changed. "
             + "Clear what is staged, and start that node with the release of the members.",
-        RingRefusal.StrongKeysLost =>
-            "Some strong keys cannot move, because half of their copies or more are lost. "
-            + "Nothing was changed. Bring a lost node back. "
-            + "Otherwise drop the strong buckets (kv bucket drop), make the change, and restore them from a backup. "
-            + "At cluster version 4, you can instead stop all nodes and run kv recover --accept-risk.",
         RingRefusal.NoSurvivingPrimary =>
             "Too many nodes are lost to finish or reverse the current change. Nothing was changed. "
             + "Bring a lost node back, or stop the other nodes and run kv recover.",
-        RingRefusal.UpgradeNeeded =>
-            "To remove a node during a change, all other nodes must be reachable and run release 0.3.0 or later. "
-            + "Nothing was changed. Upgrade or start them, then commit again.",
         RingRefusal.UnknownSite =>
             "The cluster has sites, and a new node's rack is none of them. Nothing was changed. "
             + "Set its kv-store.node.rack to one that kv sites lists, or first add its site with kv sites.",
@@ -62,16 +54,6 @@ internal static class RingRefusalMessages
             + "Start this node with the members' release.",
         _ => throw new UnreachableException(),
     };
-
-    /// <summary>Returns the message, with the advice that depends on the ring's version.</summary>
-    public static string Of(RingRefusal refusal, Ring? ring) =>
-        refusal == RingRefusal.StrongKeysLost && ring is not null ? Of(refusal) + BeforeDrop(ring) : Of(refusal);
-
-    /// <summary>Returns what to append to advice to drop a bucket, which a node that serves no requests cannot export.</summary>
-    public static string BeforeDrop(Ring ring) => VersionGate.IsOpen(ring)
-        ? ""
-        : $" This release cannot read a bucket at cluster version {ring.Level}. "
-            + "To keep its data, start the previous release again and export the bucket first.";
 
     /// <summary>Explains why a proposal was not decided in time. Suggests recovery only if no majority is reachable.</summary>
     public static string Undecided(Ring ring, int reachable) =>

@@ -3,7 +3,6 @@ using KvStore.Core;
 using KvStore.Core.Calls;
 using KvStore.Core.Identity;
 using KvStore.Core.Leaders;
-using KvStore.Core.Overload;
 using KvStore.Core.PartitionLogs;
 using KvStore.Core.SortedRows;
 using KvStore.Core.Strong;
@@ -191,7 +190,7 @@ internal sealed class ClientCalls(RequestContext context, ILogExtension? extensi
     private IRowFunction? StepOf(ClientProtocol.RunCommand run, LeaderTicket? ticket, TimeSpan now, out string? refusal)
     {
         refusal = "The transaction is damaged, or its bucket has just changed. Nothing was done.";
-        if (TransactionStep.Decode(run.Invocation) is not { IsDecidedByLog: true } step) return null;
+        if (TransactionStep.Decode(run.Invocation) is not { IsWait: false } step) return null;
         if (step.Kind == StepKind.Finish) return new StrongFinish(step);
         if (!ReceivedCommand.TryRead(run.Key, step.Commands, now + run.Budget, out var command, out refusal)) return null;
         command.ChargeTo(context.LeaderGate, run, ticket);

@@ -5,7 +5,6 @@ using KvStore.Core.Causality;
 using KvStore.Core.Health;
 using KvStore.Core.Identity;
 using KvStore.Core.PartitionLogs;
-using KvStore.Core.Placement;
 using KvStore.Core.Rows;
 using KvStore.Core.Strong;
 using KvStore.Node.Actors;
@@ -110,7 +109,7 @@ internal sealed class LogDriver : IHostedPart
 
     private bool HasReservations => _log is { State.Agenda.HasReservations: true };
 
-    private bool IsMember => _view.Ring.LogsSince is not null && _view.List.IsPrimary(Me);
+    private bool IsMember => _view.List.IsPrimary(Me);
 
     /// <summary>Discards the log without performing its effects. The clients of its calls time out.</summary>
     public void Stop()
@@ -147,7 +146,7 @@ internal sealed class LogDriver : IHostedPart
                 break;
             case Tagged reply:
                 if (_courier.OnReply(reply) is var (delivery, isDone)) _log?.OnDelivered(delivery, isDone, _view);
-                else if (!_counter.OnReply(reply)) _postponed.OnReply(reply);
+                else _counter.OnReply(reply);
                 break;
             case ExportImage export:
                 _images.OnExport(export, _log, _view);
@@ -164,7 +163,7 @@ internal sealed class LogDriver : IHostedPart
                 if (!HasReservations) _clients.Parts.Clear();
                 break;
             case PostponedCalls.Retry:
-                _postponed.OnRetry(_view.Now);
+                _postponed.OnRetry();
                 break;
             case AvailabilityChanged:
                 foreach (var call in _relayed.TakeBack(_view).Where(_clients.TryResume)) OnCall(call);
@@ -227,7 +226,7 @@ internal sealed class LogDriver : IHostedPart
     private void Open()
     {
         _disk = new LogDisk(_context, _shard.Storage, _partition, _self);
-        _postponed = new PostponedCalls(_context, _partition, _self, _timers, call => _log!.OnCall(call, _view));
+        _postponed = new PostponedCalls(_timers, call => _log!.OnCall(call, _view));
         _courier = new OutboxCourier(_context, _self, _shard.Messages);
         _images = new LogImages(_shard, _disk, _counter);
         (_log, _isOpening, _sealRequest) = (null, true, null);
@@ -242,11 +241,15 @@ internal sealed class LogDriver : IHostedPart
         if (failure is not null && !_isUnreadable && IsMember)
             _shard.Logger.Error(
                 failure, "The log of {Partition} cannot be read. This node does not vote on its strong data until it has "
-                + "recovered from the other primaries, which needs cluster version 5. See kv status", _partition);
+                + "recovered from the other primaries. See kv status", _partition);
         var replacement = _replacement;
         (_isUnreadable, _replacement) = (failure is not null, null);
         if (replacement is { State: null } && !_isUnreadable) _repairs.Perform(new LogEffect.DamageContained(), _disk);
-        if (replacement is null && failure?.Problem == RowsProblem.Damaged && TryGiveUp(opened.State)) return;
+        if (replacement is null && failure?.Problem == RowsProblem.Damaged)
+        {
+            GiveUp(opened.State);
+            return;
+        }
         if (_isUnreadable) _timers.Start(nameof(Reopen), new Reopen(), ReopenAfter);
         else if (opened.State is { } state)
         {
@@ -259,12 +262,10 @@ internal sealed class LogDriver : IHostedPart
     }
 
     /// <summary>Opens the log again without its vote, or deletes it if the node is no member.</summary>
-    private bool TryGiveUp(LogState? readable)
+    private void GiveUp(LogState? readable)
     {
-        if (IsMember && _view.Ring.Level < ClusterVersion.V5) return false;
         var replacement = IsMember ? VoteRecovery.Abstention(readable, _view.Ring) : LogEffect.Store.Erasure;
         Close(CommandFailure.Unreachable, erase: false, replacement);
-        return true;
     }
 
     private void Close(CommandFailure reason, bool erase, LogEffect.Store? replacement = null)
@@ -274,8 +275,7 @@ internal sealed class LogDriver : IHostedPart
         foreach (var effect in _log?.Effects ?? [])
         {
             if (effect is LogEffect.Store store) Store(store);
-            else if (effect is LogEffect.Reply { Call.Function: not Core.Registers.RegisterImport } reply)
-                _clients.Reply(reply.Call, reply.Result);
+            else if (effect is LogEffect.Reply reply) _clients.Reply(reply.Call, reply.Result);
             else if (effect is LogEffect.Relay relay) Relay(relay);
         }
         if (replacement is not null) Store(replacement);
@@ -285,10 +285,8 @@ internal sealed class LogDriver : IHostedPart
         Open();
     }
 
-    private PartitionLog? CreateIfMissing() => _log ??=
-        !_isUnreadable && _view.Ring.LogsSince is { } since && _view.List.IsPrimary(Me)
-            ? NewLog(new LogState(since), open: null)
-            : null;
+    private PartitionLog? CreateIfMissing() =>
+        _log ??= !_isUnreadable && IsMember ? NewLog(new LogState(_view.Ring.LogsSince), open: null) : null;
 
     private PartitionLog NewLog(LogState state, LogBatch? open) =>
         new(state, open, _context.Requests.Ballots, _context.Fetches, _context.Options);
@@ -335,7 +333,7 @@ internal sealed class LogDriver : IHostedPart
         switch (command)
         {
             case LogDamaged damaged when _log is not null: _log.OnDamaged(damaged.AcceptsRisk, _view); break;
-            case LogDamaged: TryGiveUp(readable: null); break;
+            case LogDamaged: GiveUp(readable: null); break;
             case VerifyLog verify when _log is not null: _log.OnVerify(verify.AcceptsRisk, _view); break;
             case VerifyLog: _repairs.Perform(new LogEffect.Verified(IsSound: !IsMember), _disk); break;
         }
@@ -386,7 +384,7 @@ internal sealed class LogDriver : IHostedPart
                 (IWireMessage?)inspect.Reply ?? new ReplicaProtocol.ReplicaRefused(Me, Refusal.Unreadable, _view.Ring.Epoch));
         else if (job is LogJob.Checkpoint checkpoint)
         {
-            if (_repairs.OnCheckpoint(checkpoint, failure, _log)) TryGiveUp(readable: null);
+            if (_repairs.OnCheckpoint(checkpoint, failure, _log)) GiveUp(readable: null);
         }
         else if (job is LogJob.Detached detached) OnRead(detached.TakeBack(), failure);
         else if (job is LogJob.Evaluate evaluate) OnEvaluated(evaluate, failure);
@@ -483,8 +481,8 @@ internal sealed class LogDriver : IHostedPart
 
     private void OnReply(LogCall call, LogResult result)
     {
-        if (result.Answer is Postponed reason) _postponed.Add(call, reason, _view.Ring);
-        else if (!_postponed.OnImported(call, result)) _clients.Reply(call, result);
+        if (result.Answer is Postponed) _postponed.Add(call);
+        else _clients.Reply(call, result);
     }
 
     private void Send(NodeId to, LogMessage message) => _shard.Messages.Tell(

@@ -2,7 +2,6 @@ using Akka.Actor;
 using KvStore.Core.Buckets;
 using KvStore.Core.Counting;
 using KvStore.Core.Identity;
-using KvStore.Core.Placement;
 using KvStore.Core.Strong;
 using KvStore.Node.Actors;
 using KvStore.Node.Addresses;
@@ -17,11 +16,6 @@ namespace KvStore.Node.PartitionLogs;
 /// </summary>
 internal sealed class StrongCount : ReceiveActor
 {
-    /// <summary>
-    /// During the migration a count makes its partition import all its registers, so fewer are asked at a time.
-    /// </summary>
-    private const int MaxWhileMigrating = 4;
-
     private readonly RequestContext _context;
     private readonly CountStrongKeys _count;
     private readonly IActorRef _client;
@@ -74,8 +68,7 @@ internal sealed class StrongCount : ReceiveActor
 
     private void AskMore()
     {
-        var limit = _context.Ring.IsMigrating ? MaxWhileMigrating : CountOperation.MaxConcurrentPolls;
-        for (; _awaited < limit && _unasked.TryDequeue(out var partition); _awaited++)
+        for (; _awaited < CountOperation.MaxConcurrentPolls && _unasked.TryDequeue(out var partition); _awaited++)
             Context.Parent.Tell(PartitionRequests.To(partition, _count, _context), new TaggedRef(Self, partition.Value));
         if (_awaited == 0) Context.Stop(Self);
     }

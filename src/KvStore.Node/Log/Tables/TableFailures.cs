@@ -1,6 +1,5 @@
 using KvStore.Core.Buckets;
 using KvStore.Core.Calls;
-using KvStore.Core.Placement;
 using KvStore.Tables;
 using KvStore.Tables.Errors;
 using KvStore.Wire;
@@ -23,9 +22,6 @@ internal static class TableFailures
     };
 
     public static TableException CutOff(string isolation) => Throttled(isolation);
-
-    public static TableException NotServing(Ring ring) =>
-        Throttled($"The node is not ready. {VersionGate.Requirement(ring.Level)} See kv status.");
 
     public static TableException TimedOut() => Throttled("The cluster has not replied in time.");
 

@@ -3,7 +3,6 @@ using KvStore.Core.Buckets;
 using KvStore.Core.Calls;
 using KvStore.Core.Identity;
 using KvStore.Core.PartitionLogs;
-using KvStore.Core.Placement;
 using KvStore.Core.Routing;
 using KvStore.Node.Actors;
 using KvStore.Node.Addresses;
@@ -121,8 +120,6 @@ internal sealed class TableSender(RequestContext context, RequestSender sender, 
     /// <summary>Answers a read if there are no tables. Returns null once the bucket exists, which other calls create.</summary>
     private async Task<CallReply?> ReplyWithoutBucket(TableCall call, TimeSpan deadline)
     {
-        // These calls do not pass the coordinator, and must not create the bucket in a cluster that serves no requests.
-        if (!VersionGate.IsOpen(context.Ring)) throw TableFailures.NotServing(context.Ring);
         if (EmptyCatalogue.ReplyTo(call) is not { } reply)
         {
             await CreateBucketOnce();

@@ -1,5 +1,5 @@
 using KvStore.Core.Identity;
-using KvStore.Core.Placement;
+using KvStore.Core.RollingUpgrade;
 using KvStore.Tables;
 using KvStore.Tables.Calls;
 using KvStore.Tables.Errors;
@@ -32,7 +32,7 @@ internal sealed class WriteTransaction(
         {
             return await RunAttempts(waitsForIndexes);
         }
-        catch (TableException refusal) when (token is not null && sender.Level >= ClusterVersion.V7 && IsFinal(refusal))
+        catch (TableException refusal) when (token is not null && Version7.CancelsTokens(sender.Level) && IsFinal(refusal))
         {
             if (await CancelEarlierRequests(token) == CallOutcome.Repeated) return CapacityOfRepeat();
             throw;

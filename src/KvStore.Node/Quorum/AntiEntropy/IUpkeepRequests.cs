@@ -33,8 +33,8 @@ internal interface IUpkeepRequests
     ReplicaTime Now { get; }
 
     /// <summary>
-    /// The epoch that both sides of an exchange must share. From cluster version 6, it ignores the rings that do not affect the
-    /// partition: during a ring change, two nodes rarely have the same one.
+    /// The epoch that both sides of an exchange must share. It ignores the rings that do not affect the partition: during a ring
+    /// change, two nodes rarely have the same one.
     /// </summary>
     RingEpoch ExchangeEpoch { get; }
 

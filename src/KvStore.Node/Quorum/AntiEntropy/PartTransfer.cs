@@ -18,13 +18,13 @@ internal static class PartTransfer
     /// calls <paramref name="failed"/> instead.
     /// </summary>
     public static void SendPartsFirst(this IUpkeepRequests host, NodeId peer, Action then, Action failed) =>
-        SendNext(host, peer, new Queue<PreparedPart>(host.Replica.Reserved.Parts.All), then, failed);
+        SendNext(host, peer, new Queue<PreparedPart>(host.Replica.Reserved.All), then, failed);
 
     private static void SendNext(IUpkeepRequests host, NodeId peer, Queue<PreparedPart> left, Action then, Action failed)
     {
         while (left.TryDequeue(out var part))
         {
-            if (!host.Replica.Reserved.Parts.IsStored(part)) continue;
+            if (!host.Replica.Reserved.IsStored(part)) continue;
             var store = new ReplicaProtocol.StoreReplica(
                 host.Replica.Fence, host.Partition, PartKeys.RecordOf(part.Name.Id),
                 new SiblingSet(VersionVector.Of(part.Version.Dot), part.Version), FallbackFor: null, Budget);

@@ -33,14 +33,8 @@ internal sealed class ClientRead(
     public static IWireMessage Conclude(RequestContext node, ClientProtocol.Get get, GetOutcome outcome, TimeSpan took)
     {
         node.Requests.OnRead(outcome, took);
-        var shown = Touches.Hide(outcome.State);
-        var isReadable = shown.IsPlain
-            || (get.KnowsObjects && (get.KnowsStreams || !outcome.State.IsExtended) && (get.KnowsArrays || !shown.HasArray));
         var now = node.Clock.Now;
-        var state = isReadable ? shown : ObjectView.PlainAt(shown, now);
-        if (state is null && outcome.Result == GetResult.Done)
-            return ClientProtocol.BadRequest.WrongType(get.Request, ObjectView.HeadOf(outcome.State)?.Type);
-        return new ClientProtocol.GetDone(get.Request, outcome.Result, state ?? SiblingSet.Empty, outcome.Tally)
+        return new ClientProtocol.GetDone(get.Request, outcome.Result, Touches.Hide(outcome.State), outcome.Tally)
         {
             Context = get.WantsContext ? node.Contexts.Seal(get.Key, CausalContext.At(outcome.State, now)) : default,
             Time = now,

@@ -29,11 +29,6 @@ internal sealed class KeyRead(
 {
     private readonly bool _needsAll = batch.ReadsAllPrimaries;
 
-    /// <summary>
-    /// Whether the batch recovers a sloppy commit. Any primary may be the only one on which a part has run. Without its reply,
-    /// recovery would abort the other parts or run that one again, so the read fails instead.
-    /// </summary>
-    private readonly bool _needsEveryPrimary = batch.ReadsAllPrimaries && batch.Part is null;
     private List<Witness>? _witnesses;
 
     /// <summary>The states that the outcome may lack: late ones, and those of incomplete primaries.</summary>
@@ -61,9 +56,7 @@ internal sealed class KeyRead(
 
     private bool AsksAll => _needsAll || !Repeats.IsEmpty;
 
-    private Quorum ReadQuorum => _needsEveryPrimary ? Quorum.Create(quorum.N, r: quorum.N, quorum.W, sloppy: false)
-        : _isSloppy ? quorum
-        : quorum.Strict;
+    private Quorum ReadQuorum => _isSloppy ? quorum : quorum.Strict;
 
     public void Start(IActorRef self) => StartRead(self, ReadQuorum, AsksAll ? int.MaxValue : quorum.R, monotonic: false);
 
@@ -99,7 +92,7 @@ internal sealed class KeyRead(
 
     protected override void OnOutcome(GetOutcome outcome)
     {
-        if (outcome.Result == GetResult.QuorumImpossible && !_isSloppy && quorum.Sloppy && !_needsEveryPrimary)
+        if (outcome.Result == GetResult.QuorumImpossible && !_isSloppy && quorum.Sloppy)
         {
             _isSloppy = true;
             Start(Self);

@@ -1,6 +1,5 @@
 using KvStore.Core.Calls;
 using KvStore.Core.Leaders;
-using KvStore.Core.SloppyCommit;
 using KvStore.Core.Transactions;
 using KvStore.Node.Leaders;
 using KvStore.Node.Overload;
@@ -46,7 +45,6 @@ internal sealed class LargeReads(LeaderGate gate, TimeSpan deadline)
     private static bool MayBeRefused(BatchCall call)
     {
         if (call.IsRepeat) return false;
-        return call.Function is CommandFunction or PartStep { Commands: CommandFunction }
-            or SloppyStep { Role: not ReservationRole.Settles, Part: CommandFunction };
+        return call.Function is CommandFunction or PartStep { Commands: CommandFunction };
     }
 }

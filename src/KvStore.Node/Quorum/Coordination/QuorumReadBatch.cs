@@ -60,7 +60,6 @@ internal sealed class QuorumReadBatch(RequestContext context, RequestCapacity sl
         _began = context.Alarms.Now;
         var hedge = context.Timeouts.Hedge;
         context.Alarms.SetAt(ref _alarm, _began + (hedge > TimeSpan.Zero ? hedge : _shortestBudget), Self);
-        var allowsHeaders = context.Ring.Level >= ClusterVersion.V6;
         foreach (var (node, reads) in _round.Targets)
         {
             var keys = new BatchProtocol.ReadEntry[reads.Count];
@@ -69,7 +68,7 @@ internal sealed class QuorumReadBatch(RequestContext context, RequestCapacity sl
             {
                 var partition = _round.PreferenceListOf(reads[i]).Partition;
                 var get = At(reads[i]).Get!;
-                var acceptsHeader = allowsHeaders && !_round.NeedsValueFrom(reads[i], node);
+                var acceptsHeader = !_round.NeedsValueFrom(reads[i], node);
                 keys[i] = new BatchProtocol.ReadEntry(partition, get.Key, get.ReplyLimit, acceptsHeader);
                 if (needed != epoch && ring.OldestLike(partition, epoch) is var oldest && oldest > needed) needed = oldest;
             }

@@ -2,7 +2,6 @@ using System.Runtime.InteropServices;
 using Akka.Actor;
 using KvStore.Core.Causality;
 using KvStore.Core.Identity;
-using KvStore.Core.Placement;
 using KvStore.Core.Transactions;
 using KvStore.Node.Actors;
 using KvStore.Node.Addresses;
@@ -122,8 +121,7 @@ internal sealed class WriteMessages(RequestContext context, IActorRef self, Mess
                 (stores[next], sent[next++]) = (store, new SentEntry(entry.Index));
         }
         if (next < stores.Length) (stores, sent) = (stores[..next], sent[..next]);
-        var batch = new BatchProtocol.StoreKeys(stores) { FlagsOverwrites = context.Ring.Level >= ClusterVersion.V6 };
-        outbox.Tell(context.Peers.Link(node), batch, ReplyTo(sent));
+        outbox.Tell(context.Peers.Link(node), new BatchProtocol.StoreKeys(stores), ReplyTo(sent));
     }
 
     private TaggedRef ReplyTo(SentEntry[] sent)

@@ -2,13 +2,11 @@ using System.Collections.Immutable;
 using System.Runtime.InteropServices;
 using KvStore.Commands;
 using KvStore.Commands.Accounts;
-using KvStore.Commands.Codecs;
 using KvStore.Commands.Transactions;
 using KvStore.Core.Calls;
 using KvStore.Core.Clocks;
 using KvStore.Core.Identity;
 using KvStore.Core.Objects;
-using KvStore.Core.SloppyCommit;
 using KvStore.Core.Transactions;
 using KvStore.Node.Calls;
 
@@ -56,29 +54,19 @@ internal sealed class CommandFunction(ReceivedCommand command, CommandContext in
 
     public bool Publishes => Effects is { Messages.Count: > 0 };
 
-    public long Time { get; private set; }
-
     /// <summary>Returns the command of a call or of its transaction's part, if it has one.</summary>
     public static ReceivedCommand? CommandOf(IKeyFunction function) =>
-        (((function as SloppyStep)?.Part ?? (function as PartStep)?.Commands ?? function) as CommandFunction)?.Received;
-
-    /// <summary>Adopts the keys and the time of a reservation's trial run, so that the next run uses the same keys.</summary>
-    public void Continue(Reservation reserved) => (Keys, _now) = ([.. Keys.Union(reserved.BucketKeys)], reserved.Time);
-
-    public ReadOnlyMemory<byte> Pin(ReadOnlyMemory<byte> commands, ReadOnlySpan<KeyContent> found) =>
-        command.Command is Transaction part && found[0].Members is { } list && ListMove.Pin(part, list) is { } pinned
-            ? InvocationCodec.Encode(pinned)
-            : commands;
+        (((function as PartStep)?.Commands ?? function) as CommandFunction)?.Received;
 
     public ReadOnlyMemory<byte> Run(ReadOnlySpan<KeyContent> found, Span<KeyContent?> changes, ReplicaTime time)
     {
         var values = new KeyValue?[found.Length];
         for (var i = 0; i < values.Length; i++) values[i] = ToKeyValue(found[i]);
         var names = Keys.AsSpan(0, found.Length);
-        Time = _now ?? time.WallMilliseconds;
-        var result = command.Run(names, values, inputs with { Now = Time, Majority = time.Majority }, _evaluations + 1);
+        var now = _now ?? time.WallMilliseconds;
+        var result = command.Run(names, values, inputs with { Now = now, Majority = time.Majority }, _evaluations + 1);
         (MissingKeys, Effects, IsApplied) = (result.MissingKeys, result.Effects, result.Reply is Reply.List);
-        if (!MissingKeys.IsEmpty) (Keys, _now, _evaluations) = ([.. names, .. MissingKeys], Time, _evaluations + 1);
+        if (!MissingKeys.IsEmpty) (Keys, _now, _evaluations) = ([.. names, .. MissingKeys], now, _evaluations + 1);
         for (var i = 0; i < values.Length; i++)
         {
             if (values[i] is { } after) changes[i] = ContentOf(after);

@@ -3,7 +3,6 @@ using Akka.Actor;
 using KvStore.Commands;
 using KvStore.Core.Calls;
 using KvStore.Core.Leaders;
-using KvStore.Core.SloppyCommit;
 using KvStore.Node.Calls;
 using KvStore.Wire;
 
@@ -19,9 +18,7 @@ internal sealed class LeaderCall(RequestEnvelope envelope, IKeyFunction function
     /// <summary>Returns the effects to announce if the command has run in its batch; otherwise null.</summary>
     public CommandEffects? TakeEffects() => Result != RequestResult.Done ? null
         : CommittedEffects is { } committed ? Interlocked.Exchange(ref committed.Value, null)
-        : (Function is SloppyStep step ? step.HasAppliedPart ? step.Part : null : Function) is CommandFunction command
-            ? command.Effects
-            : null;
+        : (Function as CommandFunction)?.Effects;
 
     public IActorRef Client => envelope.ReplyTo;
 

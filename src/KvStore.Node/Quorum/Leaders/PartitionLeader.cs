@@ -10,7 +10,6 @@ using KvStore.Core.Identity;
 using KvStore.Core.Leaders;
 using KvStore.Core.Placement;
 using KvStore.Core.SizeLimits;
-using KvStore.Core.SloppyCommit;
 using KvStore.Core.Transactions;
 using KvStore.Node.Actors;
 using KvStore.Node.Addresses;
@@ -160,26 +159,12 @@ internal sealed class PartitionLeader : IHostedPart
         else Refuse(run, "The leader has no term, or the bucket has just changed. Nothing was evicted.");
     }
 
-    private void OnStep(LeaderRun run)
+    private void OnStep(in LeaderRun run)
     {
-        var request = run.Request;
-        if (TransactionStep.Decode(request.Invocation) is not { } step
-            || !(step.IsDecidedByLog ? TryCallPart(run, step) : TryCallStep(run, step)))
+        var step = TransactionStep.Decode(run.Request.Invocation);
+        if (step is { IsWait: true }) Call(run, [run.Request.Key], new AwaitStep(isWrite: step.Kind == StepKind.AwaitWrite));
+        else if (step is null || !TryCallPart(run, step))
             Refuse(run, "The transaction is damaged, or its bucket has just changed. Nothing was done.");
-    }
-
-    private bool TryCallStep(LeaderRun run, TransactionStep step)
-    {
-        if (step.Kind is StepKind.AwaitRead or StepKind.AwaitWrite)
-        {
-            Call(run, [run.Request.Key], new AwaitStep(isWrite: step.Kind == StepKind.AwaitWrite));
-            return true;
-        }
-
-        var function = new SloppyStep(step, run.Request.Key, run.Bucket, (commands, held) => PartOf(run, step, commands, held));
-        if (function.Keys is not { IsEmpty: false } keys) return false;
-        Call(run, [.. keys], function);
-        return true;
     }
 
     private bool TryCallPart(in LeaderRun run, TransactionStep step)
@@ -189,25 +174,22 @@ internal sealed class PartitionLeader : IHostedPart
         else if (step.BucketEpoch != run.Bucket.CreatedAt) Reply(run, StepOutcome.Aborted);
         // The earlier attempt may be on a minority, and its keys may have changed since.
         else if (isRepeat && step.Kind != StepKind.Read) Reply(run, StepOutcome.ReplyLost);
-        else if (PartOf(run, step, step.Commands, committed: null) is not { } commands) return false;
+        else if (PartOf(run, step) is not { } commands) return false;
         else Call(run, new PartStep(step, commands.Keys, commands) { IsHeldHere = _parts.Holds(step.Transaction) });
         return true;
     }
 
-    /// <summary>Runs on the replica's thread if the transaction is committed. Such a part has no deadline.</summary>
-    private CommandFunction? PartOf(LeaderRun run, TransactionStep step, ReadOnlyMemory<byte> commands, Reservation? committed)
+    /// <summary>Returns null if the commands are invalid.</summary>
+    private CommandFunction? PartOf(in LeaderRun run, TransactionStep step)
     {
-        var deadline = committed is null ? run.Deadline : TimeSpan.MaxValue;
-        if (!ReceivedCommand.TryRead(run.Request.Key, commands, deadline, out var command, out _)
+        if (!ReceivedCommand.TryRead(run.Request.Key, step.Commands, run.Deadline, out var command, out _)
             || !AreLocal(command, run.Bucket))
             return null;
         command.ChargeTo(_context.LeaderGate, run.Request, run.Envelope.Ticket);
         command.Use = _context.Sizes.Of(run.Bucket);
-        // The trial run and the real one use the same random number.
-        var inputs = InputsOf(run, CommandSeed.Of(step.Transaction, (ulong)_partition.Value));
-        var part = new CommandFunction(command, inputs with { IsCommitted = committed is not null });
-        if (committed is not null) part.Continue(committed);
-        return part;
+
+        // Every evaluation of the part uses the same random number.
+        return new CommandFunction(command, InputsOf(run, CommandSeed.Of(step.Transaction, (ulong)_partition.Value)));
     }
 
     /// <summary>Whether all keys of a command are in this partition.</summary>

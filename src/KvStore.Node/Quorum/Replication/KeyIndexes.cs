@@ -3,7 +3,6 @@ using KvStore.Core.Buckets;
 using KvStore.Core.Causality;
 using KvStore.Core.Identity;
 using KvStore.Core.Objects;
-using KvStore.Core.Placement;
 using KvStore.Core.Replication;
 using KvStore.Data;
 using KvStore.Node.Disk;
@@ -17,8 +16,7 @@ namespace KvStore.Node.Replication;
 /// read the whole partition. The <see cref="LeafIndex"/> does the same for an exchange. Owned by one replica; not thread-safe.
 /// <para>Invariants: (1) once the build has begun, a state and its entries are written atomically; (2) the mark of completeness
 /// follows all entries of the build, so a crash only repeats the build; (3) a <see cref="NameEntry"/> with a value agrees with
-/// the state, and one without may be stale; (4) nothing is stored that a node of the cluster's version would not maintain: no
-/// index below version 4, and neither values nor a leaf index below version 6.</para>
+/// the state, and one without may be stale.</para>
 /// </summary>
 /// <param name="context">The node's replica context.</param>
 /// <param name="partition">The replica's partition.</param>
@@ -36,8 +34,8 @@ internal sealed class KeyIndexes(
     private readonly HashSet<BucketKey> _changedKeys = [];
     private readonly List<GoneBuckets> _removedBuckets = [];
 
-    /// <summary>The state that the last build aims at. A build that meets damage is repeated only after the healing.</summary>
-    private IndexState _goal;
+    /// <summary>Whether a build has begun or is not needed. One that meets damage is repeated only after the healing.</summary>
+    private bool _isAttempted;
     private IndexState _state;
     private bool _isBuilding;
 
@@ -50,30 +48,21 @@ internal sealed class KeyIndexes(
     /// <summary>The same for the leaf index.</summary>
     public bool HasAllLeaves => _state == IndexState.Complete;
 
-    /// <summary>The state that the cluster's version allows.</summary>
-    private IndexState Allowed => context.Ring.Level switch
-    {
-        >= ClusterVersion.V6 => IndexState.Complete,
-        >= ClusterVersion.V4 => IndexState.NamesOnly,
-        _ => IndexState.None,
-    };
-
     public void OnOpened(IndexState stored)
     {
         _state = stored;
-        _goal = stored;
+        _isAttempted = stored == IndexState.Complete;
         EndBuild();
         if (stored == IndexState.Partial) Build();
     }
 
     /// <summary>
-    /// Begins a build, unless the indexes are as complete as the cluster's version allows, or the disk is full. Call it when no
-    /// store is waiting to be sent.
+    /// Begins a build, unless the indexes are complete or the disk is full. Call it when no store is waiting to be sent.
     /// </summary>
     public void Build()
     {
-        if (_goal >= Allowed || _isBuilding || context.Disk.IsFull) return;
-        _goal = Allowed;
+        if (_isAttempted || _isBuilding || context.Disk.IsFull) return;
+        _isAttempted = true;
         if (_state == IndexState.None) _state = IndexState.Partial;
         _isBuilding = true;
         read(null);
@@ -87,7 +76,7 @@ internal sealed class KeyIndexes(
         if (store.Set.IsEmpty)
         {
             if (NameKeyOf(store.Key) is { } key) writes.Add(new(key, Value: null));
-            if (Allowed == IndexState.Complete) writes.Add(new(LeafIndex.Entry(partition, store.Key), Value: null));
+            writes.Add(new(LeafIndex.Entry(partition, store.Key), Value: null));
             return;
         }
 
@@ -125,11 +114,9 @@ internal sealed class KeyIndexes(
         // A key is changed, reaped or flushed after it was read. An entry that is written now would be wrong forever.
         var writes = new List<StorageProtocol.DataWrite>();
         foreach (var (name, entry) in page.Names.Where(key => !WasChanged(key.Name))) AddEntries(name, entry, writes);
-        var goal = _goal;
         if (page.Next is null)
         {
-            var mark = goal == IndexState.Complete ? NameEntry.IndexMark : ReadOnlyMemory<byte>.Empty;
-            writes.Add(new(DataKeys.NameIndexMark(partition), mark));
+            writes.Add(new(DataKeys.NameIndexMark(partition), NameEntry.IndexMark));
             EndBuild();
         }
 
@@ -138,7 +125,7 @@ internal sealed class KeyIndexes(
         write([.. writes], isStored =>
         {
             if (!isStored) PostponeBuild();
-            else if (page.Next is null) _state = goal;
+            else if (page.Next is null) _state = IndexState.Complete;
             else read(page.Next);
         });
     }
@@ -147,27 +134,25 @@ internal sealed class KeyIndexes(
     private void PostponeBuild()
     {
         EndBuild();
-        _goal = _state;
+        _isAttempted = false;
     }
 
-    private bool ChangesName(BucketKey name, SiblingSet before, NameEntry entry)
+    private static bool ChangesName(BucketKey name, SiblingSet before, NameEntry entry)
     {
         // A deleted key gets its entry again, because an empty database may have changed its placement.
         var wasDeleted = DueKey.Of(name, before)?.Second == 0;
-        return wasDeleted || (Allowed == IndexState.Complete && NameEntry.Of(before) != entry);
+        return wasDeleted || NameEntry.Of(before) != entry;
     }
 
     private void AddEntries(BucketKey name, NameEntry entry, List<StorageProtocol.DataWrite> writes)
     {
         AddName(name, entry, writes);
-        if (Allowed == IndexState.Complete) writes.Add(new(LeafIndex.Entry(partition, name), ReadOnlyMemory<byte>.Empty));
+        writes.Add(new(LeafIndex.Entry(partition, name), ReadOnlyMemory<byte>.Empty));
     }
 
     private void AddName(BucketKey name, NameEntry entry, List<StorageProtocol.DataWrite> writes)
     {
-        if (NameKeyOf(name) is not { } key) return;
-        ReadOnlyMemory<byte> value = Allowed == IndexState.Complete ? entry.ToBytes() : [];
-        writes.Add(new(key, value));
+        if (NameKeyOf(name) is { } key) writes.Add(new(key, entry.ToBytes()));
     }
 
     private bool WasChanged(BucketKey name) =>

@@ -5,7 +5,6 @@ using KvStore.Core.Causality;
 using KvStore.Core.Counting;
 using KvStore.Core.Identity;
 using KvStore.Core.Objects;
-using KvStore.Core.Placement;
 using KvStore.Data;
 using KvStore.Node.Counting;
 using KvStore.Node.Disk;
@@ -18,8 +17,7 @@ namespace KvStore.Node.Replication;
 /// each change before it sends the change to storage, and passes on every <see cref="CountMessage"/>.
 /// <para>Invariants: (1) a count covers what is stored or being stored; (2) a recount starts in a message of its own, so never
 /// between a change and its write; (3) the counts saved at shutdown are deleted before the next change is written, so they are
-/// correct whenever they exist; (4) nothing is counted below <see cref="ClusterVersion.Commands"/>; (5) from cluster version 4, a
-/// state and its bucket's <see cref="CountRecord"/> are written atomically.</para>
+/// correct whenever they exist; (4) a state and its bucket's <see cref="CountRecord"/> are written atomically.</para>
 /// </summary>
 /// <param name="context">The node's replica context.</param>
 /// <param name="partition">The partition whose keys are counted.</param>
@@ -49,9 +47,6 @@ internal sealed class PartitionCounts(
     public long Bytes => _records.Bytes;
 
     private long Now => slot.Pass.Time.Now;
-
-    /// <summary>Whether counts are stored with the states. Older releases would not update them.</summary>
-    private bool IsStored => context.Ring.Level >= ClusterVersion.V4;
 
     /// <summary>Returns the number of keys in some buckets, as far as they are counted.</summary>
     public long KeysOf(Func<BucketName, bool> isIncluded) =>
@@ -159,10 +154,7 @@ internal sealed class PartitionCounts(
                     database => !database.IsStrong && done.Unused.Contains(database.Name)))
                     _counts.TryAdd(
                         database.Name,
-                        new MaintainedCount(database, new KeyCount(Now), isComplete: true)
-                        {
-                            HasDueIndex = IsStored ? true : null,
-                        });
+                        new MaintainedCount(database, new KeyCount(Now), isComplete: true) { HasDueIndex = true });
                 if (done.For.HasDueIndex == true) done.For.HasDueIndex = done.HasDueIndex;
                 OnRecounted(done.For, done.Count);
                 break;
@@ -179,10 +171,9 @@ internal sealed class PartitionCounts(
     private MaintainedCount? Changing(BucketName bucket)
     {
         DeleteSaved();
-        // A count from before cluster version 4 is replaced by one that can be stored.
-        var isKnown = _counts.TryGetValue(bucket, out var kept)
-            && !(kept is { IsComplete: true, HasDueIndex: null } && IsStored);
-        if (isKnown || context.Ring.Level < ClusterVersion.Commands) return kept;
+        // A count that was saved at a shutdown is replaced by one that can be stored with the states.
+        var isKnown = _counts.TryGetValue(bucket, out var kept) && kept is not { IsComplete: true, HasDueIndex: null };
+        if (isKnown) return kept;
         _counts[bucket] = null;
         slot.Address.Tell(new CountMessage.Changed(bucket));
         return null;
@@ -220,9 +211,8 @@ internal sealed class PartitionCounts(
                 ? new CountRecord(bucket.CreatedAt, old.Count.AsOf, old.Count.Total)
                 : null;
         var kept = _counts[bucket.Name] =
-            new MaintainedCount(bucket, new KeyCount(now), isComplete: false) { HasDueIndex = IsStored ? true : null };
-        slot.Pass.TellStorage(
-            new Recounts.Request(slot.Address, partition, kept, now) { Earlier = earlier, ChecksDueIndex = IsStored });
+            new MaintainedCount(bucket, new KeyCount(now), isComplete: false) { HasDueIndex = true };
+        slot.Pass.TellStorage(new Recounts.Request(slot.Address, partition, kept, now) { Earlier = earlier });
     }
 
     /// <summary>

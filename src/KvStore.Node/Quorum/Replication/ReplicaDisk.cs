@@ -8,7 +8,6 @@ using KvStore.Core.Coordination;
 using KvStore.Core.Hints;
 using KvStore.Core.Identity;
 using KvStore.Core.Objects;
-using KvStore.Core.Placement;
 using KvStore.Core.Replication;
 using KvStore.Core.Transactions;
 using KvStore.Data;
@@ -151,7 +150,7 @@ internal sealed class ReplicaDisk(ReplicaContext context, PartitionId partition,
         }
         _run.Add(store);
         if (store.HasMoreInBatch) return;
-        var isTable = _run.End() >= context.Options.IngestedFromKeys && context.Ring.Level >= ClusterVersion.V5 && !_hasPart;
+        var isTable = _run.End() >= context.Options.IngestedFromKeys && !_hasPart;
 
         // A table and the tree's changes are not written atomically. The table writer deletes the mark meanwhile.
         if (isTable && TreeMark() is { } mark) _batch.Add(mark);
@@ -269,10 +268,7 @@ internal sealed class ReplicaDisk(ReplicaContext context, PartitionId partition,
 
     public void EndScan(long tag) => _scans.Remove(tag);
 
-    /// <summary>
-    /// Durably deletes the states of dropped or emptied buckets; Committed follows. Registers are left to the acceptors, which
-    /// may already have voted in a new bucket of the same name.
-    /// </summary>
+    /// <summary>Durably deletes the states of dropped or emptied buckets; Committed follows.</summary>
     /// <param name="gone">The buckets.</param>
     /// <param name="hasIndexes">Whether to delete their entries in the name and leaf indexes too.</param>
     public void DeleteBuckets(GoneBuckets gone, bool hasIndexes)

@@ -58,15 +58,7 @@ internal sealed class ReplicaDriver(
     /// <summary>The time at which the last store has completed, or null if there was none.</summary>
     public TimeSpan? LastStoredAt { get; private set; }
 
-    /// <summary>Bytes count only from cluster version 6. Primaries of release 0.4.0 would have no index.</summary>
-    public PartitionSize Size
-    {
-        get
-        {
-            var bytes = context.Ring.Level >= ClusterVersion.V6 ? counts.Bytes : 0;
-            return new PartitionSize(Replica.Tree.Keys, bytes, context.Options.IsLarge(Replica.Tree.Keys, bytes));
-        }
-    }
+    public PartitionSize Size => new(Replica.Tree.Keys, counts.Bytes, context.Options.IsLarge(Replica.Tree.Keys, counts.Bytes));
 
     private PartitionId Partition => slot.Address.Partition;
 
@@ -265,8 +257,6 @@ internal sealed class ReplicaDriver(
         var (cache, now) = (Replica.CachedReplies, Now.Now);
         var answers = cache.FindAll(request.Repeats);
         var conflictAge = answers.IsEmpty ? null : cache.RecentConflicts.AgeOf(request.Key, now);
-        // An earlier release would ignore the conflict. It gets neither the replies nor a proof that there are none.
-        if (conflictAge is not null && context.Ring.Level < ClusterVersion.V5) return reply;
         return reply with
         {
             Answers = answers,
@@ -311,7 +301,7 @@ internal sealed class ReplicaDriver(
                 if (calls.TryCallBack(promised.Call, result)) break;
                 calls.Reply(promised.Call, new LeaderProtocol.TermPromised(context.Self, Partition, promised.Term)
                 {
-                    Latest = context.Ring.Level >= ClusterVersion.V5 ? Replica.LatestTimestamp(Now) : default,
+                    Latest = Replica.LatestTimestamp(Now),
                 });
                 break;
             default:

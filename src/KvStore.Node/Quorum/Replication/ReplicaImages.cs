@@ -94,8 +94,6 @@ internal sealed class ReplicaImages(ReplicaContext context, ReplicaComponents pa
         // A source that does not know of the move yet would still agree to reap keys that are in the image.
         if (!ImageMark.IsAwaited(context.Ring, parts.Partition, epoch)) return ImageFailure.NotReady;
 
-        // The range still has the registers of strong keys. A copy of one would be a second vote.
-        if (context.Ring.IsMigrating) return ImageFailure.TooSmall;
         var size = parts.Driver.Size;
         var keys = Math.Max(size.Keys, parts.Counts.KeysOf(static _ => true));
         var isSizeKnown = keys > 0 || Replica.Tree.IsComplete;

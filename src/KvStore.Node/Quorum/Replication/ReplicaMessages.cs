@@ -67,9 +67,6 @@ internal static class ReplicaMessages
         public static readonly CloseReplica Instance = new();
     }
 
-    /// <summary>To the parent: an acceptor has saved its state.</summary>
-    public sealed record ReplicaClosed(PartitionId Partition) : ILocalMessage;
-
     /// <summary>To the parent: all replicas of a shard have saved their states.</summary>
     public sealed class ShardClosed : ILocalMessage
     {

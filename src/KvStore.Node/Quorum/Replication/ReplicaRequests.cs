@@ -160,9 +160,7 @@ internal sealed class ReplicaRequests(ReplicaContext context, ReplicaComponents 
         }
     }
 
-    /// <summary>
-    /// Counts keys if this replica is a complete primary. Only a node that serves from registers asks for strong keys.
-    /// </summary>
+    /// <summary>Counts keys if this replica is a complete primary.</summary>
     public void OnCount(ReplicaProtocol.CountReplica m, Requester from, bool hasWaited = false)
     {
         var isAdmitted = gate.Admit(m, from);

@@ -16,7 +16,7 @@ internal sealed class ReplicaReservations(IUpkeepRequests host, ReplicaContext c
 {
     private readonly WaitingListings<(ReplicaProtocol.IReplicaRequest Request, IActorRef Requester)> _listings = new();
 
-    private HeldParts Parts => host.Replica.Reserved.Parts;
+    private HeldParts Parts => host.Replica.Reserved;
 
     public bool HasAnyInPausedBucket => Parts.All.Any(part => context.Ring.Pauses(part.Bucket));
 
@@ -40,9 +40,6 @@ internal sealed class ReplicaReservations(IUpkeepRequests host, ReplicaContext c
     /// <summary>Call it about once a second.</summary>
     public void Check()
     {
-        var buckets = context.Ring.Buckets;
-        foreach (var overdue in host.Replica.Reserved.CheckOverdue(held => held.IsValidIn(buckets.Find(held.Bucket))))
-            host.Publish(new TransactionsActor.Overdue(overdue));
         if (host.Replica.Role != ReplicaRole.Primary) return;
         foreach (var (part, mayNeedLonger) in Parts.CheckOverdue().Where(held => IsValid(held.Part)))
             host.Publish(new OverduePart(part.Name, part.Keys[0]) { Holder = self, MayNeedLonger = mayNeedLonger });

@@ -231,7 +231,7 @@ internal sealed class ReplicaSession(ReplicaContext context, ReplicaComponents p
         if (isLarge && meta.IsWhole) parts.Indexes.Build();
 
         // The first checkpoints of all partitions could use up the reserve of a full disk.
-        var mayBeginSaving = isLarge && context.Ring.Level >= ClusterVersion.V6 && !context.Disk.IsFull;
+        var mayBeginSaving = isLarge && !context.Disk.IsFull;
         parts.TreeSaver.Save(replica.Tree, mayBeginSaving);
     }
 

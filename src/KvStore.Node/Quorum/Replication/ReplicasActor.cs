@@ -28,9 +28,7 @@ internal sealed class ReplicasActor : ReceiveActor, IWithTimers
     private static readonly TimeSpan HoldingTimeout = TimeSpan.FromSeconds(5);
 
     private readonly ReplicaContext _context;
-    private readonly AcceptorProps _acceptorProps;
     private readonly IActorRef?[] _replicas;
-    private readonly IActorRef?[] _acceptors;
     private readonly Queue<(ReplicaProtocol.IReplicaRequest Request, Requester From, TimeSpan Since)> _held = new();
     private readonly HashSet<PartitionId> _awaited = [];
     private readonly HashSet<IActorRef> _closing = [];
@@ -39,10 +37,10 @@ internal sealed class ReplicasActor : ReceiveActor, IWithTimers
     private IActorRef? _closeRequester;
     private bool _isClean = true;
 
-    public ReplicasActor(ReplicaContext context, AcceptorProps acceptorProps)
+    public ReplicasActor(ReplicaContext context)
     {
-        (_context, _acceptorProps, _servedAt) = (context, acceptorProps, context.Ring.Epoch);
-        _acceptors = new IActorRef?[context.Ring.PartitionCount];
+        _context = context;
+        _servedAt = context.Ring.Epoch;
         PartitionId[] primaries = [.. context.Ring.PartitionsOf(context.Self, context.Ring.Replicas)];
         _awaited.UnionWith(primaries);
         var shards = Enumerable.Range(0, context.Settings.Shards)
@@ -63,7 +61,7 @@ internal sealed class ReplicasActor : ReceiveActor, IWithTimers
         Receive<CurrentRing.RingChanged>(changed => OnRing(changed.Ring));
         Receive<HoldTimedOut>(_ => ReleaseHeld());
         Receive<ReplicaProtocol.FenceReplica>(_ => { }, IsTooEarly);
-        Receive<ReplicaProtocol.IReplicaRequest>(request => TargetOf(request).Forward(request), HasValidPartition);
+        Receive<ReplicaProtocol.IReplicaRequest>(request => ReplicaOf(request.Partition).Forward(request), HasValidPartition);
         Receive<HandoffMessages.IRequest>(request => ReplicaOf(request.Partition).Forward(request));
         Receive<ReplicaMessages.DropCopy>(request => ReplicaOf(request.Partition).Forward(request));
         Receive<ReplicaExchanges.Start>(request => ReplicaOf(request.Partition).Forward(request));
@@ -88,21 +86,16 @@ internal sealed class ReplicasActor : ReceiveActor, IWithTimers
         });
         Receive<PeerLinkActor.MessagesLost>(lost => shards.ForEach(shard => shard.Tell(lost)));
         Receive<CloseReplicas>(_ => OnClose());
-        Receive<ReplicaMessages.ReplicaClosed>(_ => { _closing.Remove(Sender); });
         Receive<ReplicaMessages.ShardClosed>(_ => { _closing.Remove(Sender); });
         Receive<Terminated>(OnTerminated);
         Receive<CloseTimedOut>(_ => ReportClosed(isClean: false));
     }
 
-    /// <summary>Describes the actor that holds a partition's registers until they are migrated.</summary>
-    public delegate Props AcceptorProps(ReplicaContext context, PartitionId partition, IActorRef replica);
-
     public ITimerScheduler Timers { get; set; } = null!;
 
     private static TimeSpan Now => Context.System.Scheduler.MonotonicClock;
 
-    public static Props Props(ReplicaContext context, AcceptorProps acceptorProps) =>
-        LocalProps.Of(() => new ReplicasActor(context, acceptorProps));
+    public static Props Props(ReplicaContext context) => LocalProps.Of(() => new ReplicasActor(context));
 
     protected override void PreStart()
     {
@@ -162,7 +155,7 @@ internal sealed class ReplicasActor : ReceiveActor, IWithTimers
         {
             var held = _held.Dequeue();
             if (EpochOf(held.Request) > _context.Ring.Epoch && now - held.Since < HoldingTimeout) _held.Enqueue(held);
-            else if (!IsTooEarly(held.Request)) held.From.Forward(held.Request, TargetOf(held.Request));
+            else if (!IsTooEarly(held.Request)) held.From.Forward(held.Request, ReplicaOf(held.Request.Partition));
         }
         if (_held.TryPeek(out var next))
             Timers.StartSingleTimer(HoldTimedOut.Instance, HoldTimedOut.Instance, next.Since + HoldingTimeout - now);
@@ -186,31 +179,11 @@ internal sealed class ReplicasActor : ReceiveActor, IWithTimers
         ReplicaProtocol.ReadReplica read => read.Epoch,
         ReplicaProtocol.ListReplica list => list.Epoch,
         ReplicaProtocol.CountReplica count => count.Epoch,
-        ReplicaProtocol.PrepareRegister prepare => prepare.Epoch,
-        ReplicaProtocol.AcceptRegister accept => accept.Epoch,
-        ReplicaProtocol.ReadRegister read => read.Epoch,
-        LogProtocol.ExportRegisters export => export.Epoch,
-        ReplicaProtocol.RaiseFloor raise => raise.Epoch,
         ReplicaProtocol.FenceReplica fence => fence.Epoch,
         _ => RingEpoch.None,
     };
 
-    private IActorRef TargetOf(ReplicaProtocol.IReplicaRequest request) => request switch
-    {
-        ReplicaProtocol.PrepareRegister or ReplicaProtocol.AcceptRegister or ReplicaProtocol.ReadRegister =>
-            AcceptorOf(request.Partition),
-        ReplicaProtocol.ForgetRegister or ReplicaProtocol.RaiseFloor or ReplicaProtocol.DropRegisters =>
-            AcceptorOf(request.Partition),
-        LogProtocol.ExportRegisters => AcceptorOf(request.Partition),
-        ReplicaProtocol.FenceReplica => _acceptors[request.Partition.Value] ?? ReplicaOf(request.Partition),
-        _ => ReplicaOf(request.Partition),
-    };
-
     private IActorRef ReplicaOf(PartitionId partition) => _replicas[partition.Value]!;
-
-    private IActorRef AcceptorOf(PartitionId partition) =>
-        _acceptors[partition.Value] ??= Context.ActorOf(
-            _acceptorProps(_context, partition, ReplicaOf(partition)), $"a-{partition.Value}");
 
     private bool HasValidPartition(ReplicaProtocol.IReplicaRequest request) => request.Partition.Value < _replicas.Length;
 

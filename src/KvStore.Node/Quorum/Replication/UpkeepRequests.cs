@@ -55,12 +55,9 @@ internal sealed class UpkeepRequests(
 
     public ReplicaTime Now => driver.Now;
 
-    public RingEpoch ExchangeEpoch => context.Ring is { Level: >= ClusterVersion.V6 } ring
-        ? ring.OldestLike(partition, Replica.ConfirmedFence)
-        : Replica.ConfirmedFence;
+    public RingEpoch ExchangeEpoch => context.Ring.OldestLike(partition, Replica.ConfirmedFence);
 
-    public bool MayBeInImage =>
-        context.Ring is { Level: >= ClusterVersion.V6 } ring && ring.PhaseOf(partition) == MovePhase.Waiting;
+    public bool MayBeInImage => context.Ring.PhaseOf(partition) == MovePhase.Waiting;
 
     public bool IsUnfilled => !Replica.Meta.IsWhole && context.Ring.IsBeingFilled(partition, Self);
 
@@ -101,9 +98,7 @@ internal sealed class UpkeepRequests(
 
     public void ListLeaves(ExchangeEffect.ListKeys list, Action<LeafKeys> done)
     {
-        // An initiator of release 0.4.0 would scan the whole rest of its partition again after each short reply.
-        var maxReadBytes = context.Ring.Level >= ClusterVersion.V6 ? context.Options.ExchangeStepBytes : long.MaxValue;
-        var filter = ListingFilter.Of(list) with { MaxReadBytes = maxReadBytes };
+        var filter = ListingFilter.Of(list) with { MaxReadBytes = context.Options.ExchangeStepBytes };
         var request = NewListing(filter, listed =>
             done(new LeafKeys(listed.Entries, listed.Through) { HasHoles = listed.HasHoles, Sizes = listed.Sizes }));
         var isLookedUp = Lookups?.AreCheaper(list.Leaves.Count, list.Level) == true;
@@ -130,7 +125,6 @@ internal sealed class UpkeepRequests(
 
     public void MarkDueIndex(bool isComplete)
     {
-        if (context.Ring.Level < ClusterVersion.V6) return;
         ReadOnlyMemory<byte>? mark = null;
         if (isComplete) mark = ReadOnlyMemory<byte>.Empty;
         disk.Write(new StorageProtocol.DataWrite(DataKeys.DueIndexMark(partition), mark));

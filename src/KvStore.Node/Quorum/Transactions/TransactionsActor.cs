@@ -92,14 +92,14 @@ internal sealed class TransactionsActor : ReceiveActor
     }
 
     /// <summary>Returns an ID that differs for each instance of this actor, without a source of randomness.</summary>
-    public static ulong SessionOf(NodeId node, ulong start, int number, TimeSpan now)
+    private static ulong SessionOf(NodeId node, ulong start, int number, TimeSpan now)
     {
         Span<byte> id = stackalloc byte[NodeId.Size];
         node.Write(id);
         return CommandSeed.Of(new RequestId(StableHash.Of(id, (ulong)number), start), (ulong)now.Ticks) | 1;
     }
 
-    public static void Count(string outcome) => Outcomes.Add(1, new KeyValuePair<string, object?>("outcome", outcome));
+    private static void Count(string outcome) => Outcomes.Add(1, new KeyValuePair<string, object?>("outcome", outcome));
 
     private void Reply(IActorRef client, TransactionOutcome outcome, TransactionCoordinator? open = null)
     {
@@ -287,7 +287,4 @@ internal sealed class TransactionsActor : ReceiveActor
         /// <summary>The reply to a write that a primary may have stored. Only its origin can repeat such a write.</summary>
         public IWireMessage? HeldReply { get; init; }
     }
-
-    /// <summary>Like <see cref="OverduePart"/>, for the reservation of a sloppy commit.</summary>
-    public sealed record Overdue(Reservation Reservation) : ILocalMessage;
 }

@@ -2,7 +2,6 @@ using Akka.Actor;
 using KvStore.Core.Announcements;
 using KvStore.Core.Health;
 using KvStore.Core.Identity;
-using KvStore.Core.Placement;
 using KvStore.Node.Membership;
 using KvStore.Wire;
 
@@ -70,8 +69,7 @@ internal sealed class ClientWatches(ClusterContext node, Subscriptions subscript
     }
 
     private string? RefusalOf(AnnouncementProtocol.Watch request) =>
-        !VersionGate.IsOpen(node.Ring.Value!) ? AnnouncementProtocol.Watch.NotYet
-        : node.Ring.Value!.Buckets.Find(request.Interest.Bucket) is null
+        node.Ring.Value!.Buckets.Find(request.Interest.Bucket) is null
             || request.Interest.Kind is not (InterestKind.Key or InterestKind.Prefix)
             ? BadRequestCodec.NoBucket(request.Interest.Bucket)
         : ReadinessCheck.IsIsolated(node.Ring.Value!, node.IsReachable)

@@ -167,29 +167,26 @@ internal sealed class ReceivedCommand(ParsedCommand command, Invocation invocati
             values.Clear();
             return Encoded(ResultOf(TooLate));
         }
-        if (!at.IsCommitted && WouldSeePart(values, at))
+        if (WouldSeePart(values, at))
         {
             values.Clear();
             return Encoded(ResultOf(PartlyRestored));
         }
-        // A part of a committed transaction must be applied. Its trial run has checked its size.
-        var isLimited = _gate is not null && !at.IsCommitted;
-        if (isLimited && command is not KeyCommand { ReadsMembers: false })
+        if (_gate is not null && command is not KeyCommand { ReadsMembers: false })
             at = at with { Work = new WorkBudget { Memory = MemoryAt(at) } };
         if (Use?.Recent is FrequentUse frequencies) at = at with { Frequencies = frequencies };
         var sizes = Use is null ? null : OnUsing(names, values);
         var result = command is KeyCommand one && !at.RecordsChanges
             ? ResultOf(Run(one, ref values[0], at))
             : RunTogether(names, values, at, evaluation);
-        if (sizes is not null && WhyFull(names, sizes, values) is { } full && result.MissingKeys.IsDefaultOrEmpty
-            && !at.IsCommitted)
+        if (sizes is not null && WhyFull(names, sizes, values) is { } full && result.MissingKeys.IsDefaultOrEmpty)
         {
             values.Clear();
             return Encoded(ResultOf(FullError(full)));
         }
         var (size, written) = (CommandMemory.SizeOf(result.Reply), 0L);
         foreach (ref var value in values) written += value is { } after ? after.Members?.TouchedBytes ?? after.Bytes.Length : 0;
-        if (!isLimited || (_memory is null && size + written <= RequestMemory.MinRequestBytes)
+        if (_gate is null || (_memory is null && size + written <= RequestMemory.MinRequestBytes)
             || MemoryAt(at).TryKeep(size, written, keys[0]))
         {
             for (var i = 0; i < names.Length; i++)
@@ -229,7 +226,8 @@ internal sealed class ReceivedCommand(ParsedCommand command, Invocation invocati
             Use!.OnChanged(names[i].Key);
         }
         if (Use!.OnGrowth(growth) is not { } full) return null;
-        if (Use.OriginsJudgeCopies && PatchKey.AreAllOfEvaluation(command)) return null;
+        // The node that has evaluated a command on copies of its keys has judged it already.
+        if (PatchKey.AreAllOfEvaluation(command)) return null;
         return FullBucketRule.NeedsRoom(command, invocation, _scriptNeedsRoom) ? full : null;
     }
 
@@ -259,7 +257,7 @@ internal sealed class ReceivedCommand(ParsedCommand command, Invocation invocati
         // Each script has a time limit, but a batch may contain thousands of scripts, so check the deadline before each.
         var isLate = command is not KeyCommand && at.Clock?.Invoke() >= deadline;
         // A batch limits only the keys that it reads, and it does not read those of a recent evaluation again.
-        if (evaluation > 1 && !at.IsCommitted && LoadedBytesOf(values) > BatchLimits.MaxRead)
+        if (evaluation > 1 && LoadedBytesOf(values) > BatchLimits.MaxRead)
         {
             values.Clear();
             return ResultOf(KeyLimits.TooMuchRead);
@@ -273,7 +271,7 @@ internal sealed class ReceivedCommand(ParsedCommand command, Invocation invocati
         var answer = isLate ? TooLate : all.Run(command, invocation, at);
         _scriptNeedsRoom = all.ScriptNeedsRoom;
         var missing = all.Undeclared.Missing;
-        if (RefusalOf(all, at, evaluation) is { } refusal)
+        if (RefusalOf(all, evaluation) is { } refusal)
         {
             values.Clear();
             return ResultOf(refusal);
@@ -287,11 +285,10 @@ internal sealed class ReceivedCommand(ParsedCommand command, Invocation invocati
     }
 
     /// <summary>Returns the reply that replaces the result of an evaluation, or null.</summary>
-    private static Reply.Error? RefusalOf(KeyValues all, in CommandContext at, int evaluation)
+    private static Reply.Error? RefusalOf(KeyValues all, int evaluation)
     {
         if (all.Undeclared.HasTooManyKeys) return KeyLimits.TooManyUsed;
         if (all.Undeclared.Missing.Count > 0) return evaluation >= UndeclaredKeys.MaxEvaluations ? KeyLimits.TooManyUsed : null;
-        if (at.IsCommitted) return null;
         if (all.Undeclared.Elsewhere is { } elsewhere) return elsewhere;
         return all.HasTooManyChanges ? KeyLimits.TooManyChanged : null;
     }

@@ -71,9 +71,6 @@ internal sealed record RequestContext(
     /// <summary>Direct references to this node's partition logs.</summary>
     public LogTable Logs { get; init; } = new();
 
-    /// <summary>Returns what the node is waiting for while it serves no requests (<see cref="VersionGate"/>).</summary>
-    internal Func<string?> WhyNotServing { get; init; } = static () => null;
-
     /// <summary>Returns what logs in the clients that use Akka.Remote; null until the node has started.</summary>
     public Func<Clients.ClientLogins?> Clients { get; init; } = static () => null;
 

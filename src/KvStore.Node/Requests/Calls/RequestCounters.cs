@@ -101,9 +101,6 @@ public sealed class RequestCounters
 
     internal void OnWritten(RequestResult result, TimeSpan took, int count = 1) => OnReplied("put", LabelOf(result), took, count);
 
-    /// <summary>Records the rewrite of a strong key during a move, which is itself background work.</summary>
-    internal static void OnRewrite(RequestResult result, TimeSpan took) => Record("register", LabelOf(result), took);
-
     internal void OnStrongCall(RequestResult result, RegisterOutcome? answer, TimeSpan took) =>
         OnReplied("register", answer is RegisterOutcome.Mismatch ? "mismatch" : LabelOf(result), took);
 

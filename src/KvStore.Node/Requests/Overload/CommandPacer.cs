@@ -143,7 +143,7 @@ internal sealed class CommandPacer(RequestContext context, IActorRef coordinator
 
         // The other steps of a transaction release keys, and must not be refused.
         var isRepeatablePart = command is { ReplyLimit: > 0, Kind: InvocationKind.TransactionStep }
-            && TransactionStep.Decode(command.Invocation) is { IsDecidedByLog: true, HasPart: true };
+            && TransactionStep.Decode(command.Invocation) is { HasPart: true };
         return isRepeatablePart ? bytes : 0;
     }
 

@@ -1,7 +1,6 @@
 using Akka.Actor;
 using Akka.Event;
 using KvStore.Core.Identity;
-using KvStore.Core.Placement;
 using KvStore.Core.PubSub;
 using KvStore.Node.Actors;
 using KvStore.Node.Health;
@@ -78,8 +77,7 @@ internal sealed class PubSubActor : ReceiveActor, IWithTimers
 
     private void OnPeersChanged()
     {
-        // Nodes of earlier releases do not know these messages.
-        if (_node.Ring.Value is not { Level: >= ClusterVersion.V4 } ring) return;
+        if (_node.Ring.Value is not { } ring) return;
         _hub.OnPeers(
         [
             .. from member in ring.Members

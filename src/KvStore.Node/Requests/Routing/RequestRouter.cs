@@ -53,7 +53,7 @@ internal sealed class RequestRouter(
         var deadline = request.StartBy ?? view.Now + request.Budget;
         var call = new RoutedClientCall(envelope, coordinator, partition, view.Now, deadline)
         {
-            // A strong key deduplicates a StrongKeyRequest write only against its last RegisterValue.MaxRecent changes, so a
+            // A strong key deduplicates a StrongKeyRequest write only against its latest changes, so a
             // delayed attempt could be applied a second time.
             AllowsConcurrentAttempts = request is not ClientProtocol.StrongKeyRequest { Command: not RegisterCommand.Get },
             IsStrong = isStrong,
@@ -208,7 +208,7 @@ internal sealed class RequestRouter(
     /// </summary>
     private ClientProtocol.ILeaderRequest RequestToSend(RoutedClientCall call)
     {
-        if (!call.IsStrong || _ring.Level < ClusterVersion.V6) return call.Request;
+        if (!call.IsStrong) return call.Request;
         var epoch = _ring.EpochOf(call.Partition);
         return call.Request switch
         {

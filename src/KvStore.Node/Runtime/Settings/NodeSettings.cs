@@ -232,9 +232,23 @@ public sealed record ClusterSettings(string Name, int Partitions, IReadOnlyList<
             Placement = ReadPlacement(reader),
             Policy = ReadPolicy(reader),
             SplitBrainProtection = reader.Flag("kv-store.cluster.split-brain-protection"),
-            MaxLevel = reader.Int("kv-store.node.max-cluster-version", 0, ClusterVersion.Most) is > 0 and var clusterVersion
-                ? clusterVersion : null,
+            MaxLevel = ReadMaxLevel(reader),
         };
+    }
+
+    private static int? ReadMaxLevel(SettingsReader reader)
+    {
+        const string path = "kv-store.node.max-cluster-version";
+        var highest = reader.Int(path, 0, ClusterVersion.Most);
+        if (highest == 0) return null;
+
+        // The node would convert its data, and so prevent the downgrade that the setting is meant to allow.
+        if (!ClusterVersion.IsServed(highest))
+            reader.Mistake(
+                path,
+                $"this release needs version {ClusterVersion.Lowest} or higher. "
+                + $"Remove the setting, or run the previous release to stay at version {highest}");
+        return highest;
     }
 
     private static ImmutableArray<string> ReadSites(SettingsReader reader, bool isListed)

@@ -40,7 +40,7 @@ public sealed record NodeStartup(NodeId FreshId)
     /// </summary>
     public BucketCatalogue? Buckets { get; init; }
 
-    /// <summary>The highest cluster version that the node supports. Tests lower it to emulate earlier releases.</summary>
+    /// <summary>The highest cluster version that the node supports. Tests lower it to emulate the previous release.</summary>
     internal int Highest { get; init; } = ClusterVersion.Highest;
 
     /// <summary>The replicas' limits. Tests lower them so that small objects are stored in pages.</summary>

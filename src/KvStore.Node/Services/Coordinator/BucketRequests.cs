@@ -1,6 +1,5 @@
 using Akka.Actor;
 using KvStore.Core.Calls;
-using KvStore.Core.Placement;
 using KvStore.Node.Calls;
 using KvStore.Node.Coordination;
 using KvStore.Node.Counting;
@@ -17,10 +16,9 @@ internal sealed class BucketRequests(RequestContext context, RequestCapacity slo
         var request = (ClientProtocol.ListKeys)envelope.Request;
         var client = envelope.ReplyTo;
         if (slots.IsFull) client.Tell(new ClientProtocol.Busy(request.Request));
-        else if (!VersionGate.IsOpen(context.Ring)) children.Hold(envelope);
         else if (context.Ring.Buckets.Find(request.Bucket) is not { } bucket)
             envelope.Refuse(BadRequestCodec.NoBucket(request.Bucket));
-        else if (request.Stored is not null && (bucket.IsStrong || context.Ring.Level < ClusterVersion.V6))
+        else if (request.Stored is not null && bucket.IsStrong)
             client.Tell(new ClientProtocol.KeysListed(request.Request, new ListOutcome(GetResult.QuorumImpossible, [], null)));
         else if (bucket.IsStrong) children.Start(StrongListing.Props(context, request, client), "list");
         else
@@ -36,8 +34,7 @@ internal sealed class BucketRequests(RequestContext context, RequestCapacity slo
     public void OnCount(CountKeys request, IActorRef client)
     {
         var ring = context.Ring;
-        if ((slots.IsFull && !request.IsUrgent) || !VersionGate.IsOpen(ring)
-            || ring.Buckets.Find(request.Bucket) is not { } bucket)
+        if ((slots.IsFull && !request.IsUrgent) || ring.Buckets.Find(request.Bucket) is not { } bucket)
             client.Tell(KeysCounted.Nothing(ring.PartitionCount));
         else if (bucket.IsStrong) children.Start(StrongCount.Props(context, request, client), "list");
         else children.Start(QuorumCount.Props(context, bucket, request, client), "list");

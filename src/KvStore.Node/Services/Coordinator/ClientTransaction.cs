@@ -3,10 +3,8 @@ using Akka.Actor;
 using KvStore.Commands;
 using KvStore.Commands.Codecs;
 using KvStore.Commands.Transactions;
-using KvStore.Core.Buckets;
 using KvStore.Core.Calls;
 using KvStore.Core.Identity;
-using KvStore.Core.Placement;
 using KvStore.Core.Transactions;
 using KvStore.Node.Addresses;
 using KvStore.Node.Calls;
@@ -33,7 +31,6 @@ internal sealed class ClientTransaction(RequestId id, SplitTransaction split, IA
             envelope.Refuse(BadRequestCodec.NoBucket(request.Key.Bucket));
         else if (request.IsRepeat)
             client.Tell(Failed(request.Request, RequestResult.Unknown, CommandFailure.Forgotten));
-        else if (!VersionGate.IsOpen(ring)) client.Tell(WaitingRequest.RefusalOf(request, context));
         else if (request.StartBy < context.Alarms.Now) client.Tell(RoutedReplies.NoQuorum(request, RequestResult.NotDone));
         else if (!ReceivedCommand.TryRead(plain, context.Alarms.Now, out var received, out var error))
             envelope.Refuse(error);

@@ -1,7 +1,6 @@
 using Akka.Actor;
 using Akka.Event;
 using KvStore.Core.Calls;
-using KvStore.Core.Placement;
 using KvStore.Node.Actors;
 using KvStore.Node.Addresses;
 using KvStore.Node.Calls;
@@ -26,8 +25,7 @@ namespace KvStore.Node.Coordinator;
 /// reads and writes of one loop iteration then start together.
 /// <para>A failed child is not restarted, and its client times out with an unknown outcome. An invariant violation is
 /// escalated.</para>
-/// Invariants: (1) there are at most <c>requests-in-flight</c> open requests, and further requests are rejected at once with
-/// BUSY; (2) no request but the migration's runs while the <see cref="VersionGate"/> is closed.
+/// Invariant: there are at most <c>requests-in-flight</c> open requests, and further requests are rejected at once with BUSY.
 /// </summary>
 internal sealed class CoordinatorActor : UntypedActor
 {
@@ -46,7 +44,7 @@ internal sealed class CoordinatorActor : UntypedActor
     public CoordinatorActor(RequestContext context, RequestCapacity capacity, Coordinators all, int number)
     {
         var children = new RequestChildren(context, capacity, Context);
-        var validator = new RequestValidator(context, capacity, children);
+        var validator = new RequestValidator(context, capacity);
         _context = context;
         _shard = new CoordinatorShard(context, capacity, all, number, Self);
         _aggregates = new Aggregates(Context, context.Alarms, _shard.Outbox);

@@ -1,7 +1,6 @@
 using Akka.Actor;
 using KvStore.Core.Calls;
 using KvStore.Core.Elections;
-using KvStore.Core.Identity;
 using KvStore.Core.Leaders;
 using KvStore.Core.Routing;
 using KvStore.Node.Calls;
@@ -47,9 +46,8 @@ internal sealed class RequestRunner(CoordinatorShard shard, OpenBatches batches,
         var ring = _context.Ring;
         var request = (ClientProtocol.ILeaderRequest)envelope.Request;
 
-        // A relayed request has not been validated here, and may arrive before the ring that opens the version gate.
-        var cannotRun = request is ClientProtocol.Put || RequestValidator.MustWait(ring, request);
-        if (cannotRun || request.StartBy < shard.Now)
+        // A relayed request has not been validated here.
+        if (request is ClientProtocol.Put || request.StartBy < shard.Now)
         {
             envelope.Reply(RoutedReplies.NoQuorum(request, RequestResult.NotDone));
             return;

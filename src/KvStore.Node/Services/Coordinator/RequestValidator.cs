@@ -1,5 +1,4 @@
 using KvStore.Core.Buckets;
-using KvStore.Core.Calls;
 using KvStore.Core.Causality;
 using KvStore.Core.Coordination;
 using KvStore.Core.Identity;
@@ -23,27 +22,20 @@ internal readonly record struct RequestTarget(BucketDefinition Bucket, Quorum Qu
 /// Checks a request against its bucket and the node's limits. Each node on its way does that, because their rings may differ.
 /// Owned by a coordinator actor.
 /// </summary>
-internal sealed class RequestValidator(RequestContext context, RequestCapacity slots, RequestChildren children)
+internal sealed class RequestValidator(RequestContext context, RequestCapacity slots)
 {
-    /// <summary>Returns null after it has refused the request, or has delayed it while the cluster version is too low.</summary>
+    private const string OldClient =
+        "This client is too old for the cluster. Nothing was done. Update the package KvStore.Client to 0.5.0 or later.";
+
+    /// <summary>Returns null after it has refused the request.</summary>
     public RequestTarget? Validate(in RequestEnvelope envelope) => envelope.Request switch
     {
+        ClientProtocol.Get { IsFromOldClient: true } => Refused(envelope, OldClient),
         ClientProtocol.Get get => FindTarget(envelope, expectsStrong: false, get.Quorum),
         ClientProtocol.Put put => ValidatePut(envelope, put),
         ClientProtocol.StrongKeyRequest strong => ValidateStrongKey(envelope, strong),
         _ => FindTarget(envelope, expectsStrong: null, asked: null),
     };
-
-    /// <summary>
-    /// Whether the cluster version is too low for the request. The migration of strong keys is exempt: a lost member keeps the
-    /// version from rising, and cannot be removed until the migration has ended.
-    /// </summary>
-    public static bool MustWait(Ring ring, ClientProtocol.IClientRequest request)
-    {
-        if (VersionGate.IsOpen(ring)) return false;
-        var isImport = request is ClientProtocol.RunCommand command && RowRequest.IsFinishImport(command.Invocation);
-        return !(ring.IsMigrating && isImport);
-    }
 
     private static BucketDefinition? BucketOf(Ring ring, ClientProtocol.IClientRequest request)
     {
@@ -90,11 +82,6 @@ internal sealed class RequestValidator(RequestContext context, RequestCapacity s
         }
         var ring = context.Ring;
         var request = envelope.Request;
-        if (MustWait(ring, request))
-        {
-            children.Hold(envelope);
-            return null;
-        }
         if (BucketOf(ring, request) is not { } bucket) return Refused(envelope, BadRequestCodec.NoBucket(request.Key.Bucket));
         if (!bucket.Admits(expectsStrong ?? bucket.IsStrong, asked, out var quorum, out var error))
             return Refused(envelope, error);

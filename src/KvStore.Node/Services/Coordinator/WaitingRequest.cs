@@ -9,9 +9,8 @@ using KvStore.Wire;
 namespace KvStore.Node.Coordinator;
 
 /// <summary>
-/// Holds one request while the cluster version is too low to serve it (<see cref="VersionGate"/>), or its bucket is paused
-/// (<see cref="BucketRenewal"/>). A child of the coordinator. It returns the request to the coordinator when it may run, or else
-/// refuses it with the reason.
+/// Holds one request while its bucket is paused (<see cref="BucketRenewal"/>). A child of the coordinator. It returns the request
+/// to the coordinator when it may run, or else refuses it.
 /// </summary>
 internal sealed class WaitingRequest : ReceiveActor, IWithTimers
 {
@@ -33,7 +32,7 @@ internal sealed class WaitingRequest : ReceiveActor, IWithTimers
         Receive<CurrentRing.RingChanged>(_ => ResumeIfAllowed());
         Receive<ReceiveTimeout>(_ =>
         {
-            envelope.Reply(RefusalOf(_request, context));
+            envelope.Reply(StillPaused());
             Context.Stop(Self);
         });
     }
@@ -44,18 +43,6 @@ internal sealed class WaitingRequest : ReceiveActor, IWithTimers
 
     public static Props Props(RequestContext context, RequestEnvelope envelope) =>
         LocalProps.Of(() => new WaitingRequest(context, envelope));
-
-    /// <summary>Returns the refusal of a request at a closed gate, with what the node is waiting for.</summary>
-    public static ClientProtocol.BadRequest RefusalOf(ClientProtocol.IClientRequest request, RequestContext context)
-    {
-        if (context.Ring.Pauses(request.Key.Bucket))
-            return ClientProtocol.BadRequest.Temporary(
-                request.Request,
-                $"Bucket '{request.Key.Bucket}' is paused while its settings change; nothing was done. Try again. "
-                + "If this lasts, check that a majority of the nodes is up.");
-        var why = context.WhyNotServing() ?? "Try again.";
-        return ClientProtocol.BadRequest.Temporary(request.Request, $"The node is not ready; nothing was done. {why}");
-    }
 
     protected override void PreStart()
     {
@@ -72,7 +59,7 @@ internal sealed class WaitingRequest : ReceiveActor, IWithTimers
 
     private void ResumeIfAllowed()
     {
-        if (!VersionGate.IsOpen(_context.Ring) || _context.Ring.Pauses(_request.Key.Bucket)) return;
+        if (_context.Ring.Pauses(_request.Key.Bucket)) return;
         var rest = _request.Budget - (Now - _began);
         if (IsForFormerPolicy()) _envelope.Reply(PolicyChanged());
         else Context.Parent.Tell(new Resumed(_envelope, rest > TimeSpan.Zero ? rest : TimeSpan.Zero));
@@ -86,6 +73,11 @@ internal sealed class WaitingRequest : ReceiveActor, IWithTimers
         var hasChanged = _bucket is not null && now is not null && now.IsStrong != _bucket.IsStrong;
         return hasChanged && _request is not ClientProtocol.RunCommand;
     }
+
+    private ClientProtocol.BadRequest StillPaused() => ClientProtocol.BadRequest.Temporary(
+        _request.Request,
+        $"Bucket '{_request.Key.Bucket}' is paused while its settings change; nothing was done. Try again. "
+        + "If this lasts, check that a majority of the nodes is up.");
 
     private ClientProtocol.BadRequest PolicyChanged() => ClientProtocol.BadRequest.Temporary(
         _request.Request, $"Bucket '{_request.Key.Bucket}' has just got another policy; nothing was done. Try again.");

@@ -62,9 +62,7 @@ internal sealed class CleanupActor : ReceiveActor, IWithTimers
         var ring = _context.Ring.Value!;
         _waiting.Clear();
 
-        // Until then, the range may also have the registers of strong keys, which only their acceptor deletes.
-        var hasOnlyStates = VersionGate.IsOpen(ring) && !ring.IsMigrating;
-        foreach (var partition in ring.Partitions.Where(one => hasOnlyStates && IsNoLongerOwned(ring, one) && HasKeys(one)))
+        foreach (var partition in ring.Partitions.Where(one => IsNoLongerOwned(ring, one) && HasKeys(one)))
             _waiting.Enqueue(partition);
         ScheduleScan(_waiting.Count > 0 ? WhileKeysRemain : ScanInterval);
         VacateMore();

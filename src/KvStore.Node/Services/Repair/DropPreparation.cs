@@ -1,6 +1,5 @@
 using Akka.Actor;
 using KvStore.Core.Identity;
-using KvStore.Core.Placement;
 using KvStore.Core.Replication;
 using KvStore.Data;
 using KvStore.Node.Addresses;
@@ -64,9 +63,6 @@ internal sealed class DropPreparation
         if (_acceptsRisk) return null;
         if (Partitions.Any(partition => !_context.PeersOf(partition).Any()))
             return ("No other node has a copy. Restore a backup, or drop the damaged data with kv repair --accept-risk", true);
-        // Registers cannot recover a lost vote.
-        if (_context.Ring is { IsMigrating: true } or { Level: < ClusterVersion.V4 })
-            return ("An upgrade is in progress. Finish it, or replace this node with kv replace", false);
         var absent = Partitions.SelectMany(_context.PeersOf).Distinct().Where(peer => !_context.Node.IsReachable(peer)).ToList();
         return absent.Count == 0 ? null : ($"Node {absent[0]} is unreachable. Start it, or replace it with kv replace", false);
     }

@@ -1,6 +1,5 @@
 using Akka.Actor;
 using Akka.Event;
-using KvStore.Core.Placement;
 using KvStore.Data;
 using KvStore.Node.Actors;
 using KvStore.Node.Addresses;
@@ -184,7 +183,7 @@ internal sealed class HealerActor : ReceiveActor, IWithTimers
     /// <summary>Peers probe only a node that delays requests, so this one reports its state unasked.</summary>
     private void YieldLeadership(bool yields)
     {
-        Damage.YieldsLeadership = yields && _context.Ring is { Level: >= ClusterVersion.V5, Members.Length: > 1 };
+        Damage.YieldsLeadership = yields && _context.Ring.Members.Length > 1;
         if (!Damage.YieldsLeadership) return;
         _context.Node.Peers.Health.Wake();
         var report = new HealthProtocol.ProbeReply(_context.Self, TimeSpan.Zero, _context.Disk.Health);

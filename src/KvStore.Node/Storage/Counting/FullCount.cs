@@ -16,7 +16,7 @@ internal sealed class FullCount(LsmStore store, Recounts.AtSnapshot job) : IReco
 
     public KeyCount Count { get; } = new(job.Request.AsOf);
 
-    public bool HasDueIndex { get; private set; } = job.Request.ChecksDueIndex;
+    public bool HasDueIndex { get; private set; } = true;
 
     public RecountStep ReadPiece()
     {

@@ -104,9 +104,6 @@ internal sealed class Recounts(NodeDisk disk, IActorRef scanner)
     {
         /// <summary>The totals of the same keys at an earlier time, if the due index can bring them up to date.</summary>
         public CountRecord? Earlier { get; init; }
-
-        /// <summary>Whether a full count should find out if the due index is complete.</summary>
-        public bool ChecksDueIndex { get; init; }
     }
 
     public sealed record AtSnapshot(Request Request, StoreSnapshot Snapshot) : ILocalMessage;

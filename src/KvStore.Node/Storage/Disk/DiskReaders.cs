@@ -32,12 +32,8 @@ internal sealed class DiskReaders
     public OperationTimer[] Timers { get; }
 
     /// <summary>Returns the partition of a read that may overtake writes, and null for any other message.</summary>
-    public static PartitionId? PartitionOf(object message) => message switch
-    {
-        StorageProtocol.ReadRecord read => read.Partition,
-        DiskJob { MayOvertakeWrites: true } job => job.Partition,
-        _ => null,
-    };
+    public static PartitionId? PartitionOf(object message) =>
+        message is DiskJob { MayOvertakeWrites: true } job ? job.Partition : null;
 
     public IActorRef ReaderOf(int partition) => _readers[partition % _readers.Length];
 

@@ -7,7 +7,6 @@ using KvStore.Core.Counting;
 using KvStore.Core.Gossip;
 using KvStore.Core.Health;
 using KvStore.Core.Identity;
-using KvStore.Core.Placement;
 using KvStore.Core.Replication;
 using KvStore.Data;
 using KvStore.Data.Backups;
@@ -295,12 +294,12 @@ public sealed class NodeDisk : IExtension
         lock (_rowsGate) _rows = _rows.Plus(change);
     }
 
-    /// <summary>Starts to use each stored format once no node can go back to a release without it.</summary>
-    internal void OnClusterVersion(int version)
+    /// <summary>Call it once the node has a ring. A node that is refused before then leaves its files as they were.</summary>
+    internal void UseCurrentFormats()
     {
-        if (version >= ClusterVersion.V4) Store.SetCompression(Settings.Compressions.Deeper, Settings.Compressions.Level0);
-        if (version >= ClusterVersion.V5) Data.Marks.Begin();
-        if (version >= ClusterVersion.V6) Store.OmitFromFilters(DataKeys.AllNames);
+        Store.SetCompression(Settings.Compressions.Deeper, Settings.Compressions.Level0);
+        Data.Marks.Begin();
+        Store.OmitFromFilters(DataKeys.AllNames);
     }
 
     /// <summary>Returns the node's only set of checkpoints, which the first call creates.</summary>

@@ -27,7 +27,6 @@ internal sealed class ReaderActor : ReceiveActor
     {
         (_disk, _timer) = (disk, timer);
         Receive<LoadAll>(batch => OnLoad(batch.Loads));
-        Receive<StorageProtocol.ReadRecord>(OnReadRecord);
         Receive<Open>(OnOpen);
         Receive<DiskJob>(job => job.Step(disk, Self));
     }
@@ -43,7 +42,7 @@ internal sealed class ReaderActor : ReceiveActor
         }
         finally
         {
-            if (message is LoadAll or StorageProtocol.ReadRecord or DiskJob) _timer.End();
+            if (message is LoadAll or DiskJob) _timer.End();
         }
     }
 
@@ -65,12 +64,6 @@ internal sealed class ReaderActor : ReceiveActor
             unsentBytes = 0;
         }
         _replies.Flush();
-    }
-
-    private void OnReadRecord(StorageProtocol.ReadRecord read)
-    {
-        var isReadable = _disk.TryReadRecord(read.Key, mayWait: true, out var bytes) == RecordLookup.Done;
-        read.ReplyTo.Tell(new StorageProtocol.RecordRead(read.WriterId, read.Name, bytes, isReadable));
     }
 
     private void OnOpen(Open open)
@@ -96,7 +89,6 @@ internal sealed class ReaderActor : ReceiveActor
                 Lost = lost is null ? null : LostRange.Read(lost),
                 Totals = CountRecords.Read(_disk.Store, request.Partition),
                 Indexes = NamePage.StateOfIndexes(_disk.Store, request.Partition),
-                Floor = RegisterRecords.FloorOf(_disk, request.Partition),
                 Reservations = StoredReservations.In(_disk.Store, request.Partition),
                 StagedPageDeletes = [.. StagedPages.LeftIn(_disk.Store, request.Partition)
                     .Select(left => new StorageProtocol.DataWrite(left.Begin, Value: null, left.End))],

@@ -97,7 +97,6 @@ internal sealed class StorageActor : UntypedActor, IWithTimers
             case StorageProtocol.Commit commit: OnCommit(commit); break;
             case SubmitGathered: Submit(); break;
             case StorageProtocol.Load load: _readers.Start([load]); break;
-            case StorageProtocol.ReadRecord read: _readers.Start(read.Partition, read); break;
             case StorageProtocol.WriteRecord record when !_isClosed: Gather([record.Write]); break;
             case TableWriterActor.Written written: EndTable(written.Rest); break;
             case Retry: OnRetry(); break;

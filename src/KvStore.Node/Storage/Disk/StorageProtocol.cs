@@ -5,7 +5,6 @@ using KvStore.Core.Causality;
 using KvStore.Core.Counting;
 using KvStore.Core.Identity;
 using KvStore.Core.Objects;
-using KvStore.Core.Registers;
 using KvStore.Core.Replication;
 using KvStore.Storage;
 using KvStore.Wire;
@@ -77,14 +76,6 @@ internal static class StorageProtocol
 
     public sealed record Loaded(long WriterId, BucketKey Name, LoadResult Result) : ILocalMessage;
 
-    /// <summary>Reads a raw record. The reply is <see cref="RecordRead"/>.</summary>
-    public sealed record ReadRecord(IActorRef ReplyTo, long WriterId, PartitionId Partition, BucketKey Name, byte[] Key)
-        : ILocalMessage;
-
-    /// <param name="Bytes">Null if there is no record.</param>
-    /// <param name="IsReadable">False if the record cannot be read.</param>
-    public sealed record RecordRead(long WriterId, BucketKey Name, byte[]? Bytes, bool IsReadable) : ILocalMessage;
-
     /// <summary>
     /// Opens a replica: waits until the writes under its earlier writer ids have settled, then reads its metadata and hash tree.
     /// The reply is <see cref="ReplicaOpened"/>.
@@ -106,9 +97,6 @@ internal static class StorageProtocol
 
         /// <summary>Whether the records that depend on the lost ones have been deleted.</summary>
         public bool IsCleanedUp { get; init; }
-
-        /// <summary>The floor of the partition's strong keys, or null if it is unreadable.</summary>
-        public RegisterFloor? Floor { get; init; } = RegisterFloor.None;
 
         /// <summary>The records of the states' counts, or null if they are unreadable.</summary>
         public IReadOnlyList<(BucketName Bucket, CountRecord? Record)>? Totals { get; init; } = [];

@@ -8,7 +8,7 @@ internal enum IndexState
     /// <summary>A build was interrupted, or the indexes are unreadable.</summary>
     Partial,
 
-    /// <summary>Built before cluster version 6: names may lack values, and the leaf index may lack keys.</summary>
+    /// <summary>An old form, which a build completes: names may lack values, and the leaf index may lack keys.</summary>
     NamesOnly,
 
     Complete,

@@ -1,0 +1,60 @@
+using KvStore.Core.Buckets;
+using KvStore.Core.Placement;
+
+namespace KvStore.Core.RollingUpgrade;
+
+/// <summary>
+/// What waits for cluster version 7, because release 0.5.0 cannot read it. Pure.
+/// <para>This folder exists only for the rolling upgrade from that release. Each predicate takes a cluster version, and is true
+/// from version 7 on. To end the support, delete the folder, and in each caller the branch for a false result.</para>
+/// </summary>
+internal static class Version7
+{
+    /// <summary>Whether a ring records since when each partition has waited for its move.</summary>
+    public static bool HasImageEpochs(int level) => IsReached(level);
+
+    /// <summary>Whether a conditional write can also require that its key still has a value.</summary>
+    public static bool CanRequireValue(int level) => IsReached(level);
+
+    /// <summary>Whether a page of a sorted set can begin after a member, instead of at an index.</summary>
+    public static bool PagesAfterMembers(int level) => IsReached(level);
+
+    /// <summary>Whether the pages of a collection carry ids, by which a reader notices that it was replaced.</summary>
+    public static bool PagesHaveIds(int level) => IsReached(level);
+
+    /// <summary>Whether a key's expiry can be extended on the condition that its value is unchanged.</summary>
+    public static bool RenewsConditionally(int level) => IsReached(level);
+
+    /// <summary>Whether a blocking pop can be limited to the element that its node has seen.</summary>
+    public static bool PopsSeenElements(int level) => IsReached(level);
+
+    /// <summary>Whether a script's reply can list the keys that it has read.</summary>
+    public static bool ListsScriptReads(int level) => IsReached(level);
+
+    /// <summary>Whether a journal's requests can carry the fence of their writer.</summary>
+    public static bool FencesWriters(int level) => IsReached(level);
+
+    /// <summary>Whether the logs count the removals of snapshots.</summary>
+    public static bool CountsSnapshotRemovals(int level) => IsReached(level);
+
+    /// <summary>Whether a refused table transaction can cancel the earlier requests with its token.</summary>
+    public static bool CancelsTokens(int level) => IsReached(level);
+
+    /// <summary>Whether a table stays hidden until its restore has finished.</summary>
+    public static bool HidesUnfinishedTables(int level) => IsReached(level);
+
+    /// <summary>
+    /// Whether a running peer is certain to have a ring that this release serves, given the highest version that it announces.
+    /// Release 0.5.0 also runs with older rings.
+    /// </summary>
+    public static bool HasServedRing(int highest) => IsReached(highest);
+
+    /// <summary>
+    /// Returns a ring's buckets at a higher version. All get split-brain protection, because version 6 does not record whether a
+    /// user has turned it off, or the bucket has never had it.
+    /// </summary>
+    public static BucketCatalogue BucketsAt(int level, Ring before) =>
+        IsReached(level) && !IsReached(before.Level) ? before.Buckets.WithProtection() : before.Buckets;
+
+    private static bool IsReached(int level) => level >= ClusterVersion.V7;
+}
