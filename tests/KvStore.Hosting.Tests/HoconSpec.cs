@@ -1,13 +1,10 @@
 using Akka.Configuration;
 using Akka.Hosting;
-using KvStore.Client;
 using KvStore.Coordination;
 using KvStore.Node;
 using KvStore.Persistence;
-using KvStore.Persistence.Storage;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
-using Microsoft.Extensions.Diagnostics.HealthChecks;
 
 namespace KvStore.Hosting.Tests;
 

@@ -7,7 +7,6 @@ using KvStore.Cli.Rows;
 using KvStore.Core.Accounts;
 using KvStore.Core.Buckets;
 using KvStore.Core.Identity;
-using KvStore.Core.Placement;
 
 namespace KvStore.Cli.Commands;
 

@@ -7,7 +7,6 @@ using KvStore.Client.Connection;
 using KvStore.Core.Buckets;
 using KvStore.Core.Identity;
 using KvStore.Core.Journals;
-using KvStore.Core.Placement;
 using KvStore.Core.SortedRows;
 using KvStore.Transport;
 
