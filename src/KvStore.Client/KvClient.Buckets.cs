@@ -110,7 +110,7 @@ public sealed partial class KvClient
 
     IStrongBucket IKvClient.Strong(BucketName name) => Strong(name);
 
-    internal Task<StrongResult> Do(BucketName bucket, Key key, RegisterCommand command, CancellationToken cancelled) =>
+    internal Task<StrongResult> Do(BucketName bucket, Key key, StrongOperation command, CancellationToken cancelled) =>
         Ask<StrongResult>(new StrongCall(NameOf(key, bucket), command, TimeoutOf(null)), cancelled);
 
     private async Task<BucketResult> Create(

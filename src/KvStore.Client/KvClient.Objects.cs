@@ -171,7 +171,7 @@ public sealed partial class KvClient
     /// </summary>
     internal Task<StrongResult> DeleteStrong(BucketName bucket, Key key, CancellationToken cancelled)
     {
-        var plain = Do(bucket, key, new RegisterCommand.Delete(), cancelled);
+        var plain = Do(bucket, key, new StrongOperation.Delete(), cancelled);
         return CallerContext.Without(async () =>
         {
             var first = await plain;
@@ -182,7 +182,7 @@ public sealed partial class KvClient
                 Status = deleted.IsDone ? StrongStatus.Done
                     : deleted.Status == ObjectStatus.Unknown ? StrongStatus.Unknown
                     : StrongStatus.NotDone,
-                Version = deleted.IsDone && await Do(bucket, key, new RegisterCommand.Get(), cancelled) is { Data: null } after
+                Version = deleted.IsDone && await Do(bucket, key, new StrongOperation.Get(), cancelled) is { Data: null } after
                     ? after.Version
                     : 0,
                 Attempts = first.Attempts + deleted.Attempts,

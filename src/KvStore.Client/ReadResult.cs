@@ -2,7 +2,7 @@ using System.Globalization;
 using System.Text;
 using System.Text.Json.Serialization;
 using KvStore.Client.Json;
-using KvStore.Core.Coordination;
+using KvStore.Core.Calls;
 using KvStore.Core.Objects;
 
 namespace KvStore.Client;

@@ -28,7 +28,7 @@ public sealed class StrongBucket : IStrongBucket
     /// <param name="key">1 to 2,048 bytes.</param>
     /// <param name="cancellationToken">Cancels the wait.</param>
     public Task<StrongResult> GetAsync(Key key, CancellationToken cancellationToken = default) =>
-        _client.Do(Name, key, new RegisterCommand.Get(), cancellationToken);
+        _client.Do(Name, key, new StrongOperation.Get(), cancellationToken);
 
     /// <summary>Reads a key given as a string.</summary>
     /// <inheritdoc cref="GetAsync(Key, CancellationToken)"/>
@@ -41,7 +41,7 @@ public sealed class StrongBucket : IStrongBucket
     /// <param name="cancellationToken">Cancels the wait. The change may still take effect.</param>
     /// <exception cref="ArgumentException">The key or the value is too large. Nothing was sent.</exception>
     public Task<StrongResult> PutAsync(Key key, ReadOnlyMemory<byte> value, CancellationToken cancellationToken = default) =>
-        _client.Do(Name, key, new RegisterCommand.Put(_client.Checked(value)), cancellationToken);
+        _client.Do(Name, key, new StrongOperation.Put(_client.Checked(value)), cancellationToken);
 
     /// <summary>Writes a string value under a string key, both encoded as UTF-8.</summary>
     /// <inheritdoc cref="PutAsync(Key, ReadOnlyMemory{byte}, CancellationToken)"/>
@@ -67,11 +67,11 @@ public sealed class StrongBucket : IStrongBucket
             throw new ArgumentException(
                 "OnlyIfAbsent and ExpectedVersion are mutually exclusive. Nothing was sent.", nameof(options));
         var bytes = _client.Checked(value);
-        RegisterCommand command = options switch
+        StrongOperation command = options switch
         {
-            { OnlyIfAbsent: true } => new RegisterCommand.CompareAndSet(new RegisterExpectation.IsAbsent(), bytes),
+            { OnlyIfAbsent: true } => new StrongOperation.CompareAndSet(new StrongExpectation.IsAbsent(), bytes),
             { ExpectedVersion: { } version } => Swap(version, bytes),
-            _ => new RegisterCommand.Put(bytes),
+            _ => new StrongOperation.Put(bytes),
         };
         // 0 means no expiry, so a time at or before 1970 is sent as 1, which has already passed.
         var expiresAt = options.ExpiresAt is { } at ? Math.Max(1, at.ToUnixTimeMilliseconds()) : 0;
@@ -112,6 +112,6 @@ public sealed class StrongBucket : IStrongBucket
         string key, ulong? expectedVersion = null, CancellationToken cancellationToken = default) =>
         DeleteAsync(KeyOf(key), expectedVersion, cancellationToken);
 
-    private static RegisterCommand.CompareAndSet Swap(ulong version, ReadOnlyMemory<byte>? value) =>
-        new(new RegisterExpectation.HasVersion(version), value);
+    private static StrongOperation.CompareAndSet Swap(ulong version, ReadOnlyMemory<byte>? value) =>
+        new(new StrongExpectation.HasVersion(version), value);
 }

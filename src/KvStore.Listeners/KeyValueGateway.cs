@@ -127,7 +127,7 @@ internal sealed class KeyValueGateway(
     public ClientProtocol.Put Put(BucketKey key, ReadOnlyMemory<byte>? value, long expiresAt = 0) =>
         new(NextRequest(), key, value, settings.Timeouts.Request) { ReplacesObjects = true, ExpiresAt = expiresAt };
 
-    public ClientProtocol.StrongKeyRequest Register(BucketKey key, RegisterCommand command) =>
+    public ClientProtocol.StrongKeyRequest Strong(BucketKey key, StrongOperation command) =>
         new(NextRequest(), key, command, settings.Timeouts.Request);
 
     public ClientProtocol.ListKeys List(BucketName bucket, ScanPosition from, int max) =>

@@ -1,9 +1,9 @@
 using Akka.Actor;
 using Akka.Remote;
 using KvStore.Core.Binary;
+using KvStore.Core.Gossip;
 using KvStore.Core.Health;
 using KvStore.Core.Identity;
-using KvStore.Core.Membership;
 using KvStore.Core.Placement;
 using KvStore.Core.Replication;
 using KvStore.Data;

@@ -1,7 +1,7 @@
 using System.Collections.Immutable;
 using Akka.Actor;
 using KvStore.Node.AntiEntropy;
-using KvStore.Node.Coordination;
+using KvStore.Node.Calls;
 using KvStore.Node.Gossip;
 using KvStore.Node.Hints;
 using KvStore.Node.RingOwner;

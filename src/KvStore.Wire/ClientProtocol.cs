@@ -168,7 +168,7 @@ internal static class ClientProtocol
     }
 
     /// <summary>An operation on a strong key. The reply is <see cref="StrongKeyDone"/>.</summary>
-    public sealed record StrongKeyRequest(RequestId Request, BucketKey Key, RegisterCommand Command, TimeSpan Budget)
+    public sealed record StrongKeyRequest(RequestId Request, BucketKey Key, StrongOperation Command, TimeSpan Budget)
         : ILeaderRequest, ILimitedRequest
     {
         public int ReplyLimit { get; set; }
@@ -185,7 +185,7 @@ internal static class ClientProtocol
     }
 
     /// <summary>The result of an operation on a strong key.</summary>
-    public sealed record StrongKeyDone(RequestId Request, RegisterOutcome Outcome) : IWireMessage;
+    public sealed record StrongKeyDone(RequestId Request, StrongOutcome Outcome) : IWireMessage;
 
     /// <summary>Runs a command at the leader of its key. The reply is <see cref="CommandDone"/>.</summary>
     /// <param name="Request">The request id, which is the same for every attempt.</param>

@@ -21,7 +21,7 @@ internal static class WireCodec
     private static readonly MessageFormat[] All =
     [
         .. ClientConnectionFormats.All, .. AnnouncementFormats.All,
-        .. ReplicaFormats.All, .. ClientFormats.All, .. CommandFormats.All, .. ListingFormats.All, .. RegisterFormats.All,
+        .. ReplicaFormats.All, .. ClientFormats.All, .. CommandFormats.All, .. ListingFormats.All, .. StrongKeyFormats.All,
         .. NodeFormats.All, .. BatchFormats.All, .. CountFormats.All, .. ReportFormats.All, .. CellFormats.All,
         .. HealthFormats.All, .. LeaderFormats.All, .. LogFormats.All, .. FormationFormats.All,
         .. PubSubFormats.All, .. EntryFormats.All, .. ImageFormats.All,

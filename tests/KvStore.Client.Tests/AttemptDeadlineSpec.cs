@@ -200,7 +200,7 @@ public sealed class AttemptDeadlineSpec
         ClientProtocol.ILeaderRequest[] changes =
         [
             new ClientProtocol.Put(Id, key, null, budget), new ClientProtocol.RunCommand(Id, key, default, budget),
-            new ClientProtocol.StrongKeyRequest(Id, key, new RegisterCommand.Get(), budget),
+            new ClientProtocol.StrongKeyRequest(Id, key, new StrongOperation.Get(), budget),
         ];
 
         Assert.All(reads, request => Assert.Equal(At(70), Applied(request, startBy: 100).Budget));

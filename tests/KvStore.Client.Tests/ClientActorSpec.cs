@@ -90,14 +90,14 @@ public sealed class ClientActorSpec : TestKit, IAsyncLifetime
             return repeats.Count switch
             {
                 1 => new ClientProtocol.Busy(asked.Request),
-                2 => new ClientProtocol.StrongKeyDone(asked.Request, new RegisterOutcome.Unknown(RegisterFailure.NoMajority)),
+                2 => new ClientProtocol.StrongKeyDone(asked.Request, new StrongOutcome.Unknown(StrongFailure.NoMajority)),
                 _ => new ClientProtocol.StrongKeyDone(
-                    asked.Request, new RegisterOutcome.Unknown(RegisterFailure.TooManyChangesSince)),
+                    asked.Request, new StrongOutcome.Unknown(StrongFailure.TooManyChangesSince)),
             };
         });
 
         var result = await client.Call<StrongResult>(
-            new StrongCall(Rings.SomeKey, new RegisterCommand.Put(Encoding.UTF8.GetBytes("v")), Options.RequestTimeout));
+            new StrongCall(Rings.SomeKey, new StrongOperation.Put(Encoding.UTF8.GetBytes("v")), Options.RequestTimeout));
 
         Assert.Equal([false, false, true], repeats);
         Assert.Equal((StrongStatus.Unknown, 3), (result.Status, result.Attempts));

@@ -321,9 +321,9 @@ public sealed class RequestRunSpec
     [Fact]
     public void An_outcome_that_no_node_can_determine_is_final()
     {
-        var unknown = Of(new ClientProtocol.StrongKeyDone(Id, new RegisterOutcome.Unknown(RegisterFailure.TooManyChangesSince)));
+        var unknown = Of(new ClientProtocol.StrongKeyDone(Id, new StrongOutcome.Unknown(StrongFailure.TooManyChangesSince)));
         Assert.True(unknown is { IsFinal: true, MayBeApplied: true }, "another node would make the change once more");
-        Assert.False(Of(new ClientProtocol.StrongKeyDone(Id, new RegisterOutcome.Unknown(RegisterFailure.NoMajority))).IsFinal);
+        Assert.False(Of(new ClientProtocol.StrongKeyDone(Id, new StrongOutcome.Unknown(StrongFailure.NoMajority))).IsFinal);
     }
 
     private static ReplyVerdict Done { get; } = Of(
@@ -335,7 +335,7 @@ public sealed class RequestRunSpec
     private static ReplyVerdict BusyAnswer { get; } = Of(new ClientProtocol.Busy(Id));
 
     private static ReplyVerdict OtherVersion { get; } =
-        Of(new ClientProtocol.StrongKeyDone(Id, new RegisterOutcome.Mismatch(new VersionedData(null, 9))));
+        Of(new ClientProtocol.StrongKeyDone(Id, new StrongOutcome.Mismatch(new VersionedData(null, 9))));
 
     private static ReplyVerdict GotNothing { get; } = Of(
         new ClientProtocol.GetDone(Id, GetResult.Done, SiblingSet.Empty, default));

@@ -1,7 +1,7 @@
 using System.Text.Json;
 using Akka.TestKit.Xunit2;
 using KvStore.Core.Buckets;
-using KvStore.Core.Coordination;
+using KvStore.Core.Calls;
 using KvStore.Core.Objects;
 
 namespace KvStore.Client.Tests;

@@ -76,14 +76,14 @@ public sealed class BucketsSpec() : ActorSpec(TestNodes.ConfigOf(TestNodes.Alone
     {
         await Start();
         await Change(Create(BucketPolicy.Strong));
-        for (var i = 0; i < 5; i++) Assert.Equal(1UL, Do(new RegisterCommand.Put(Bytes("old")), $"k{i}").Version);
+        for (var i = 0; i < 5; i++) Assert.Equal(1UL, Do(new StrongOperation.Put(Bytes("old")), $"k{i}").Version);
         Assert.Equal(["k0", "k1", "k2", "k3", "k4"], List(Lent));
 
         await Change(new BucketChange.Empty(Lent));
 
         Assert.Empty(List(Lent));
-        Assert.Equal(0UL, Do(new RegisterCommand.Get(), "k1").Version);
-        Assert.True(Do(new RegisterCommand.Put(Bytes("new")), "k1").Version > 1);
+        Assert.Equal(0UL, Do(new StrongOperation.Get(), "k1").Version);
+        Assert.True(Do(new StrongOperation.Put(Bytes("new")), "k1").Version > 1);
         Assert.Equal(["k1"], List(Lent));
     }
 
@@ -144,11 +144,11 @@ public sealed class BucketsSpec() : ActorSpec(TestNodes.ConfigOf(TestNodes.Alone
         return ExpectMsg<ClientProtocol.GetDone>(Soon);
     }
 
-    private RegisterOutcome.Done Do(RegisterCommand command, string key)
+    private StrongOutcome.Done Do(StrongOperation command, string key)
     {
         _node.Coordinator.Tell(
             new ClientProtocol.StrongKeyRequest(Next(), new BucketKey(Lent, Key.Of(key)), command, Budget), TestActor);
-        return Assert.IsType<RegisterOutcome.Done>(ExpectMsg<ClientProtocol.StrongKeyDone>(Soon).Outcome);
+        return Assert.IsType<StrongOutcome.Done>(ExpectMsg<ClientProtocol.StrongKeyDone>(Soon).Outcome);
     }
 
     /// <summary>Returns all keys of a full scan. Each must appear once.</summary>

@@ -15,6 +15,7 @@ using KvStore.Node.Addresses;
 using KvStore.Node.Calls;
 using KvStore.Node.Clocks;
 using KvStore.Node.Disk;
+using KvStore.Node.Gossip;
 using KvStore.Node.Links;
 using KvStore.Node.Membership;
 using KvStore.Node.Memory;
@@ -126,7 +127,7 @@ public sealed class LogShardSpec() : ActorSpec(TestNodes.ConfigOf(TestNodes.Alon
         foreach (var key in keys) Add(key, PutOf(key));
         _pass.Flush();
         return [.. keys.Select(_ => ExpectMsg<ClientProtocol.StrongKeyDone>()).OrderBy(done => done.Request.Sequence)
-            .Select(done => Assert.IsType<RegisterOutcome.Done>(done.Outcome).Version)];
+            .Select(done => Assert.IsType<StrongOutcome.Done>(done.Outcome).Version)];
     }
 
     private void AddScript(string source)
@@ -146,7 +147,7 @@ public sealed class LogShardSpec() : ActorSpec(TestNodes.ConfigOf(TestNodes.Alon
     }
 
     private ClientProtocol.StrongKeyRequest PutOf(BucketKey key) =>
-        new(Next(), key, new RegisterCommand.Put(new byte[1]), HangGuard.Timeout);
+        new(Next(), key, new StrongOperation.Put(new byte[1]), HangGuard.Timeout);
 
     private RequestId Next() => new(1, ++_requests);
 

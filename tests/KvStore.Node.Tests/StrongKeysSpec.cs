@@ -23,14 +23,14 @@ public sealed class StrongKeysSpec() : ActorSpec(TestNodes.ConfigOf(TestNodes.Al
     public async Task A_strong_key_counts_its_changes_and_compares_before_it_is_set()
     {
         await Start();
-        Assert.Equal(("(absent)", 0UL), Done(new RegisterCommand.Get()));
-        Assert.Equal(("anna", 1UL), Done(new RegisterCommand.Put(Bytes("anna"))));
+        Assert.Equal(("(absent)", 0UL), Done(new StrongOperation.Get()));
+        Assert.Equal(("anna", 1UL), Done(new StrongOperation.Put(Bytes("anna"))));
 
-        var mismatch = Assert.IsType<RegisterOutcome.Mismatch>(Do(Swap(0, "bert")));
+        var mismatch = Assert.IsType<StrongOutcome.Mismatch>(Do(Swap(0, "bert")));
         Assert.Equal(1UL, mismatch.Value.Version);
         Assert.Equal(("bert", 2UL), Done(Swap(1, "bert")));
-        Assert.Equal(("(absent)", 3UL), Done(new RegisterCommand.Delete()));
-        Assert.Equal(("(absent)", 3UL), Done(new RegisterCommand.Get()));
+        Assert.Equal(("(absent)", 3UL), Done(new StrongOperation.Delete()));
+        Assert.Equal(("(absent)", 3UL), Done(new StrongOperation.Get()));
     }
 
     [Fact]
@@ -38,10 +38,10 @@ public sealed class StrongKeysSpec() : ActorSpec(TestNodes.ConfigOf(TestNodes.Al
     {
         await Start();
         var request = new RequestId(7, 1);
-        Assert.Equal(("anna", 1UL), Shown(Do(new RegisterCommand.Put(Bytes("anna")), request)));
-        Assert.Equal(("bert", 2UL), Done(new RegisterCommand.Put(Bytes("bert"))));
-        Do(new RegisterCommand.Put(Bytes("anna")), request);
-        Assert.Equal(("bert", 2UL), Done(new RegisterCommand.Get()));
+        Assert.Equal(("anna", 1UL), Shown(Do(new StrongOperation.Put(Bytes("anna")), request)));
+        Assert.Equal(("bert", 2UL), Done(new StrongOperation.Put(Bytes("bert"))));
+        Do(new StrongOperation.Put(Bytes("anna")), request);
+        Assert.Equal(("bert", 2UL), Done(new StrongOperation.Get()));
     }
 
     [Fact]
@@ -51,10 +51,10 @@ public sealed class StrongKeysSpec() : ActorSpec(TestNodes.ConfigOf(TestNodes.Al
         var timeout = HangGuard.Timeout;
         for (var i = 0; i < 20; i++)
             _node.Coordinator.Tell(
-                new ClientProtocol.StrongKeyRequest(Next(), Lock, new RegisterCommand.Put(Bytes($"{i}")), timeout), TestActor);
+                new ClientProtocol.StrongKeyRequest(Next(), Lock, new StrongOperation.Put(Bytes($"{i}")), timeout), TestActor);
         var versions = Enumerable.Range(0, 20)
             .Select(_ => ExpectMsg<ClientProtocol.StrongKeyDone>(timeout).Outcome)
-            .Select(outcome => Assert.IsType<RegisterOutcome.Done>(outcome).Version);
+            .Select(outcome => Assert.IsType<StrongOutcome.Done>(outcome).Version);
         Assert.Equal(Enumerable.Range(1, 20).Select(i => (ulong)i), versions.Order());
     }
 
@@ -66,7 +66,7 @@ public sealed class StrongKeysSpec() : ActorSpec(TestNodes.ConfigOf(TestNodes.Al
         Assert.Equal("Bucket 'locks' is strong: its keys have versions, not siblings and contexts. Nothing was done.",
             ExpectMsg<ClientProtocol.BadRequest>().Text);
         var plain = new BucketKey(BucketName.Default, Key.Of("door"));
-        _node.Coordinator.Tell(new ClientProtocol.StrongKeyRequest(Next(), plain, new RegisterCommand.Get(), Budget), TestActor);
+        _node.Coordinator.Tell(new ClientProtocol.StrongKeyRequest(Next(), plain, new StrongOperation.Get(), Budget), TestActor);
         Assert.Equal(
             "Bucket 'default' is not strong: its keys have siblings and contexts, not versions. Nothing was done.",
             ExpectMsg<ClientProtocol.BadRequest>().Text);
@@ -81,20 +81,20 @@ public sealed class StrongKeysSpec() : ActorSpec(TestNodes.ConfigOf(TestNodes.Al
         await Start();
         var value = new byte[LimitSettings.LargestString + 1];
         _node.Coordinator.Tell(
-            new ClientProtocol.StrongKeyRequest(Next(), Lock, new RegisterCommand.Put(value), Budget), TestActor);
+            new ClientProtocol.StrongKeyRequest(Next(), Lock, new StrongOperation.Put(value), Budget), TestActor);
         _node.Coordinator.Tell(
             new ClientProtocol.Put(Next(), Lock with { Bucket = BucketName.Default }, value, Budget), TestActor);
         Assert.All(ReceiveN(2), answer => Assert.StartsWith(
             "The value has 8388609 bytes, and this node's limit is", Assert.IsType<ClientProtocol.BadRequest>(answer).Text,
             StringComparison.Ordinal));
-        Assert.Equal(("(absent)", 0UL), Done(new RegisterCommand.Get()));
+        Assert.Equal(("(absent)", 0UL), Done(new StrongOperation.Get()));
     }
 
     [Fact]
     public async Task An_acceptor_answers_only_what_is_on_its_disk()
     {
         await Start();
-        Done(new RegisterCommand.Put(Bytes("anna")));
+        Done(new StrongOperation.Put(Bytes("anna")));
         var after = _files.AfterCrash(new CrashPlan(survivingShare: 0, pieceBytes: 512, seed: 1));
         await Sys.Terminate();
 
@@ -103,7 +103,7 @@ public sealed class StrongKeysSpec() : ActorSpec(TestNodes.ConfigOf(TestNodes.Al
         {
             var node = await TestNodes.Start(again, init: false, after, Buckets());
             var answer = await node.Coordinator.Ask<ClientProtocol.StrongKeyDone>(
-                new ClientProtocol.StrongKeyRequest(new RequestId(9, 1), Lock, new RegisterCommand.Get(), Budget),
+                new ClientProtocol.StrongKeyRequest(new RequestId(9, 1), Lock, new StrongOperation.Get(), Budget),
                 HangGuard.Timeout);
             Assert.Equal(("anna", 1UL), Shown(answer.Outcome));
         }
@@ -124,12 +124,12 @@ public sealed class StrongKeysSpec() : ActorSpec(TestNodes.ConfigOf(TestNodes.Al
             await Sys.ActorSelection("/user/kv/storage").ResolveOne(HangGuard.Timeout);
         }
         _node.Coordinator.Tell(
-            new ClientProtocol.StrongKeyRequest(Next(), Lock, new RegisterCommand.Put(Bytes("anna")), TimeSpan.FromSeconds(1)),
+            new ClientProtocol.StrongKeyRequest(Next(), Lock, new StrongOperation.Put(Bytes("anna")), TimeSpan.FromSeconds(1)),
             TestActor);
         var outcome = ExpectMsg<ClientProtocol.StrongKeyDone>().Outcome;
-        Assert.Equal(new RegisterOutcome.NotDone(RegisterFailure.NoMajority), outcome);
+        Assert.Equal(new StrongOutcome.NotDone(StrongFailure.NoMajority), outcome);
         _node.Disk.IsBehind = false;
-        Assert.Equal(("(absent)", 0UL), Done(new RegisterCommand.Get()));
+        Assert.Equal(("(absent)", 0UL), Done(new StrongOperation.Get()));
     }
 
     private static BucketCatalogue Buckets()
@@ -144,22 +144,22 @@ public sealed class StrongKeysSpec() : ActorSpec(TestNodes.ConfigOf(TestNodes.Al
 
     private RequestId Next() => new(1, ++_requests);
 
-    private RegisterOutcome Do(RegisterCommand command, RequestId? request = null)
+    private StrongOutcome Do(StrongOperation command, RequestId? request = null)
     {
         _node.Coordinator.Tell(new ClientProtocol.StrongKeyRequest(request ?? Next(), Lock, command, Budget), TestActor);
         return ExpectMsg<ClientProtocol.StrongKeyDone>().Outcome;
     }
 
-    private (string Value, ulong Version) Done(RegisterCommand command) => Shown(Do(command));
+    private (string Value, ulong Version) Done(StrongOperation command) => Shown(Do(command));
 
-    private static (string Value, ulong Version) Shown(RegisterOutcome outcome)
+    private static (string Value, ulong Version) Shown(StrongOutcome outcome)
     {
-        var done = Assert.IsType<RegisterOutcome.Done>(outcome);
+        var done = Assert.IsType<StrongOutcome.Done>(outcome);
         return (done.Value.Data is { } data ? Encoding.UTF8.GetString(data.Span) : "(absent)", done.Version);
     }
 
-    private static RegisterCommand.CompareAndSet Swap(ulong version, string value) =>
-        new RegisterCommand.CompareAndSet(new RegisterExpectation.HasVersion(version), Bytes(value));
+    private static StrongOperation.CompareAndSet Swap(ulong version, string value) =>
+        new StrongOperation.CompareAndSet(new StrongExpectation.HasVersion(version), Bytes(value));
 
     private static byte[] Bytes(string text) => Encoding.UTF8.GetBytes(text);
 }

@@ -81,9 +81,9 @@ public sealed class CountsSpec : IDisposable
     {
         ReadOnlyMemory<byte>? value = null;
         if (!deletes) value = new byte[7];
-        RegisterCommand command = value is { } data
-            ? new RegisterCommand.Put(data) { ExpiresAt = expiresAt }
-            : new RegisterCommand.Delete();
+        StrongOperation command = value is { } data
+            ? new StrongOperation.Put(data) { ExpiresAt = expiresAt }
+            : new StrongOperation.Delete();
         for (var i = from; i < to; i++)
         {
             var put = new ClientProtocol.Put(new RequestId(9, ++_requests), KeyOf(Buckets[0], i), value, Budget)

@@ -34,11 +34,11 @@ public sealed class LostDataSpec
         {
             await cluster.StartAll();
             await world.Delay(TimeSpan.FromSeconds(5));
-            Assert.Equal("old", await Do(world, cluster, node: 0, new RegisterCommand.Put(Encoding.UTF8.GetBytes("old"))));
+            Assert.Equal("old", await Do(world, cluster, node: 0, new StrongOperation.Put(Encoding.UTF8.GetBytes("old"))));
             cluster.Isolate(0);
             await world.Delay(TimeSpan.FromSeconds(5));
             while (cluster.Node(1)!.IsReachable(cluster.Node(0)!.Settings.Id)) await world.Delay(TimeSpan.FromMilliseconds(100));
-            Assert.Equal("new", await Do(world, cluster, node: 1, new RegisterCommand.Put(Encoding.UTF8.GetBytes("new"))));
+            Assert.Equal("new", await Do(world, cluster, node: 1, new StrongOperation.Put(Encoding.UTF8.GetBytes("new"))));
             cluster.Crash(2, CrashKind.Reset);
             cluster.Wipe(2);
             cluster.HealAll();
@@ -47,7 +47,7 @@ public sealed class LostDataSpec
             {
                 await cluster.TryStart(2, init: start > 0);
                 await world.Delay(TimeSpan.FromSeconds(5));
-                shown ??= await Do(world, cluster, node: 0, new RegisterCommand.Get());
+                shown ??= await Do(world, cluster, node: 0, new StrongOperation.Get());
                 cluster.Crash(2, CrashKind.Reset);
             }
         });
@@ -78,7 +78,7 @@ public sealed class LostDataSpec
     }
 
     /// <summary>Returns null on failure or timeout. A request that is forwarded to a silent node gets no reply.</summary>
-    private async Task<string?> Do(World world, SimulatedCluster cluster, int node, RegisterCommand command)
+    private async Task<string?> Do(World world, SimulatedCluster cluster, int node, StrongOperation command)
     {
         var request = new ClientProtocol.StrongKeyRequest(new RequestId(9, ++_requests), Strong, command, Budget);
         var asking = cluster.Coordinator(node)!.Ask<IWireMessage>(request, Timeout.InfiniteTimeSpan);
@@ -86,7 +86,7 @@ public sealed class LostDataSpec
         var answer = await asking;
         var value = Assert.IsType<ClientProtocol.StrongKeyDone>(answer).Outcome switch
         {
-            RegisterOutcome.Done done => done.Value,
+            StrongOutcome.Done done => done.Value,
             _ => null,
         };
         return value is null ? null : Encoding.UTF8.GetString(value.Data!.Value.Span);

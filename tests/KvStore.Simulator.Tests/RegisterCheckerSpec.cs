@@ -31,7 +31,7 @@ public sealed class RegisterCheckerSpec
     [Fact]
     public void A_value_whose_write_was_reported_as_not_done_is_detected() => Assert.Single(
         RegisterChecker.Check(
-            [Call(0, 1, PutOf("a"), new RegisterOutcome.NotDone(RegisterFailure.NoMajority)), Get(2, 3, "a", 1)]),
+            [Call(0, 1, PutOf("a"), new StrongOutcome.NotDone(StrongFailure.NoMajority)), Get(2, 3, "a", 1)]),
         Is("reported as not done"));
 
     [Fact]
@@ -45,26 +45,26 @@ public sealed class RegisterCheckerSpec
         Call(sent, done, PutOf(data), DoneWith(data, version));
 
     private static RegisterCall Set(int sent, int done, string data, ulong expected, ulong version) => Call(
-        sent, done, new RegisterCommand.CompareAndSet(new RegisterExpectation.HasVersion(expected), Bytes(data)),
+        sent, done, new StrongOperation.CompareAndSet(new StrongExpectation.HasVersion(expected), Bytes(data)),
         DoneWith(data, version));
 
     private static RegisterCall Unknown(int sent, int done, string data) =>
-        Call(sent, done, PutOf(data), new RegisterOutcome.Unknown(RegisterFailure.NoMajority));
+        Call(sent, done, PutOf(data), new StrongOutcome.Unknown(StrongFailure.NoMajority));
 
     private static RegisterCall Get(int sent, int done, string? data, ulong version) =>
-        Call(sent, done, new RegisterCommand.Get(), DoneWith(data, version));
+        Call(sent, done, new StrongOperation.Get(), DoneWith(data, version));
 
-    private static RegisterCommand.Put PutOf(string data) => new(Bytes(data));
+    private static StrongOperation.Put PutOf(string data) => new(Bytes(data));
 
-    private static RegisterOutcome.Done DoneWith(string? data, ulong version)
+    private static StrongOutcome.Done DoneWith(string? data, ulong version)
     {
         ReadOnlyMemory<byte>? bytes = null;
         if (data is not null) bytes = Bytes(data);
-        return new RegisterOutcome.Done(new VersionedData(bytes, version), version);
+        return new StrongOutcome.Done(new VersionedData(bytes, version), version);
     }
 
     private static byte[] Bytes(string text) => Encoding.UTF8.GetBytes(text);
 
-    private static RegisterCall Call(int sent, int done, RegisterCommand command, RegisterOutcome outcome) =>
+    private static RegisterCall Call(int sent, int done, StrongOperation command, StrongOutcome outcome) =>
         new(1, Key, TimeSpan.FromSeconds(sent), TimeSpan.FromSeconds(done), command, outcome);
 }

@@ -198,8 +198,8 @@ public sealed class RestoredDirectorySpec : IDisposable
 
     private async Task<ulong> PutLock()
     {
-        var answer = await Ask(new ClientProtocol.StrongKeyRequest(NextId(), Lock, new RegisterCommand.Put(new byte[1]), Budget));
-        return Assert.IsType<RegisterOutcome.Done>(Assert.IsType<ClientProtocol.StrongKeyDone>(answer).Outcome).Value.Version;
+        var answer = await Ask(new ClientProtocol.StrongKeyRequest(NextId(), Lock, new StrongOperation.Put(new byte[1]), Budget));
+        return Assert.IsType<StrongOutcome.Done>(Assert.IsType<ClientProtocol.StrongKeyDone>(answer).Outcome).Value.Version;
     }
 
     private async Task AssertHas(int key)

@@ -180,10 +180,10 @@ public sealed partial class StrongCommandsSpec
         public async Task<(string? Value, ulong Version)?> Version(int node, string key)
         {
             var get = new ClientProtocol.StrongKeyRequest(
-                new RequestId(session, ++_last), new BucketKey(Bucket, Key.Of(key)), new Core.StrongCalls.RegisterCommand.Get(),
+                new RequestId(session, ++_last), new BucketKey(Bucket, Key.Of(key)), new Core.StrongCalls.StrongOperation.Get(),
                 Budget);
             var answer = await Ask(cluster.Coordinator(node), get);
-            return answer is ClientProtocol.StrongKeyDone { Outcome: Core.StrongCalls.RegisterOutcome.Done done }
+            return answer is ClientProtocol.StrongKeyDone { Outcome: Core.StrongCalls.StrongOutcome.Done done }
                 ? (done.Value.Data is { } data ? Encoding.UTF8.GetString(data.Span) : null, done.Version)
                 : null;
         }

@@ -32,7 +32,7 @@ internal sealed class RegisterClients(World world, SimulatedCluster cluster, int
     {
         for (var node = 0; node < cluster.Count; node++)
             for (var key = 0; key < keys; key++)
-                await Do(client: 0, node, KeyOf(key), new RegisterCommand.Get());
+                await Do(client: 0, node, KeyOf(key), new StrongOperation.Get());
     }
 
     private async Task RunOne(int client, int operations, Task? until)
@@ -45,14 +45,14 @@ internal sealed class RegisterClients(World world, SimulatedCluster cluster, int
         }
     }
 
-    private RegisterCommand Draw(BucketKey key, byte[] data)
+    private StrongOperation Draw(BucketKey key, byte[] data)
     {
-        if (world.Random.Chance(0.4)) return new RegisterCommand.Get();
-        if (world.Random.Chance(0.3)) return new RegisterCommand.Put(data);
-        return new RegisterCommand.CompareAndSet(new RegisterExpectation.HasVersion(_lastSeen.GetValueOrDefault(key)), data);
+        if (world.Random.Chance(0.4)) return new StrongOperation.Get();
+        if (world.Random.Chance(0.3)) return new StrongOperation.Put(data);
+        return new StrongOperation.CompareAndSet(new StrongExpectation.HasVersion(_lastSeen.GetValueOrDefault(key)), data);
     }
 
-    private async Task Do(int client, int node, BucketKey key, RegisterCommand command)
+    private async Task Do(int client, int node, BucketKey key, StrongOperation command)
     {
         if (cluster.Coordinator(node) is not { } coordinator) return;
         using var observed = RequestObserver.Begin();

@@ -234,20 +234,20 @@ internal static class WireSamples
     private static IEnumerable<(string Name, IWireMessage Message)> StrongKeys() =>
     [
         ("do-put-expiring", new ClientProtocol.StrongKeyRequest(
-            Request, Key, new RegisterCommand.Put(Data) { ExpiresAt = 1_700_000_000_000 }, Budget)),
-        ("do-get", new ClientProtocol.StrongKeyRequest(Request, Key, new RegisterCommand.Get(), Budget)),
+            Request, Key, new StrongOperation.Put(Data) { ExpiresAt = 1_700_000_000_000 }, Budget)),
+        ("do-get", new ClientProtocol.StrongKeyRequest(Request, Key, new StrongOperation.Get(), Budget)),
         ("do-put",
             new ClientProtocol.StrongKeyRequest(
-                Request, Key, new RegisterCommand.Put(Data), Budget) { ForwardedAtEpoch = Epoch }),
+                Request, Key, new StrongOperation.Put(Data), Budget) { ForwardedAtEpoch = Epoch }),
         ("do-put-again", new ClientProtocol.StrongKeyRequest(
-            Request, Key, new RegisterCommand.Put(Data), Budget) { IsRepeat = true }),
-        ("do-delete", new ClientProtocol.StrongKeyRequest(Request, Key, new RegisterCommand.Delete(), Budget)),
+            Request, Key, new StrongOperation.Put(Data), Budget) { IsRepeat = true }),
+        ("do-delete", new ClientProtocol.StrongKeyRequest(Request, Key, new StrongOperation.Delete(), Budget)),
         ("do-create", new ClientProtocol.StrongKeyRequest(
-            Request, Key, new RegisterCommand.CompareAndSet(new RegisterExpectation.IsAbsent(), Data), Budget)),
+            Request, Key, new StrongOperation.CompareAndSet(new StrongExpectation.IsAbsent(), Data), Budget)),
         ("do-swap", new ClientProtocol.StrongKeyRequest(
-            Request, Key, new RegisterCommand.CompareAndSet(new RegisterExpectation.HasData(Data), Data), Budget)),
+            Request, Key, new StrongOperation.CompareAndSet(new StrongExpectation.HasData(Data), Data), Budget)),
         ("do-remove", new ClientProtocol.StrongKeyRequest(
-            Request, Key, new RegisterCommand.CompareAndSet(new RegisterExpectation.HasVersion(12), null), Budget)),
+            Request, Key, new StrongOperation.CompareAndSet(new StrongExpectation.HasVersion(12), null), Budget)),
         ("ask-home", new ReplicaProtocol.LeadershipRequest(Epoch, Partition, A, B, 300, [B, A])),
         ("home-yielded", new ReplicaProtocol.LeadershipYielded(B, Partition, A, 300)),
         ("run-command", new ClientProtocol.RunCommand(Request, Key, Data, Budget)),
@@ -255,10 +255,10 @@ internal static class WireSamples
             new ClientProtocol.RunCommand(Request, Key, Data, Budget) { IsRepeat = true, Settled = 6, ForwardedAtEpoch = Epoch }),
         ("command-done", new ClientProtocol.CommandDone(Request, RequestResult.Done, CommandFailure.None, Data)),
         ("command-forgotten", new ClientProtocol.CommandDone(Request, RequestResult.Unknown, CommandFailure.Forgotten, default)),
-        ("done", new ClientProtocol.StrongKeyDone(Request, new RegisterOutcome.Done(Value, 12))),
-        ("mismatch", new ClientProtocol.StrongKeyDone(Request, new RegisterOutcome.Mismatch(Value))),
-        ("not-done", new ClientProtocol.StrongKeyDone(Request, new RegisterOutcome.NotDone(RegisterFailure.NoMajority))),
-        ("unknown", new ClientProtocol.StrongKeyDone(Request, new RegisterOutcome.Unknown(RegisterFailure.Contention))),
+        ("done", new ClientProtocol.StrongKeyDone(Request, new StrongOutcome.Done(Value, 12))),
+        ("mismatch", new ClientProtocol.StrongKeyDone(Request, new StrongOutcome.Mismatch(Value))),
+        ("not-done", new ClientProtocol.StrongKeyDone(Request, new StrongOutcome.NotDone(StrongFailure.NoMajority))),
+        ("unknown", new ClientProtocol.StrongKeyDone(Request, new StrongOutcome.Unknown(StrongFailure.Contention))),
     ];
 
     private static IEnumerable<(string Name, IWireMessage Message)> Exchanges()
@@ -396,7 +396,7 @@ internal static class WireSamples
                 term, [A, B], timeout, Budget, new ClientProtocol.RunCommand(Request, Key, Data, timeout) { Settled = 6 })),
             ("routed-strong", new LeaderProtocol.RoutedRequest(
                 term, [A], timeout, Budget,
-                new ClientProtocol.StrongKeyRequest(Request, Key, new RegisterCommand.Get(), timeout))),
+                new ClientProtocol.StrongKeyRequest(Request, Key, new StrongOperation.Get(), timeout))),
             ("not-routed", new LeaderProtocol.NotRouted(AttemptFailure.Interrupted)),
             ("find-leader", new LeaderProtocol.FindLeader(Epoch, Partition, A, B, term.Above())),
             ("leader-found", new LeaderProtocol.LeaderFound(Partition, A, B, new ElectionResult(Candidacy.Outvoted, term, A))),

@@ -215,7 +215,7 @@ internal static class DataCommands
         ? new { text = Encoding.UTF8.GetString(value.Span) }
         : new { base64 = Convert.ToBase64String(value.Span) };
 
-    private static object Tally(Core.Coordination.OperationTally tally) => new
+    private static object Tally(Core.Calls.OperationTally tally) => new
     {
         primaries = tally.Primaries,
         fallbacks = tally.Fallbacks,

@@ -1,4 +1,3 @@
-using KvStore.Cli.Rows;
 using KvStore.Client;
 using KvStore.Client.Requests;
 using KvStore.Commands;
@@ -160,9 +159,9 @@ internal sealed class ClusterWriter(
     private async Task<bool> WriteStrong(BucketDefinition bucket, ImportEntry entry)
     {
         var row = entry.Rows[0];
-        RegisterCommand command = keepsExisting
-            ? new RegisterCommand.CompareAndSet(new RegisterExpectation.IsAbsent(), row.Value)
-            : new RegisterCommand.Put(row.Value);
+        StrongOperation command = keepsExisting
+            ? new StrongOperation.CompareAndSet(new StrongExpectation.IsAbsent(), row.Value)
+            : new StrongOperation.Put(row.Value);
         var result = await retries.Until(
             () => client.Do(bucket.Name, row.Key, command with { ExpiresAt = row.ExpiresAt }, cancelled),
             written => written.Status is StrongStatus.Mismatch or StrongStatus.WrongType ? "" : written.Problem);

@@ -5,8 +5,6 @@ using KvStore.Client.Sessions;
 using KvStore.Core.Calls;
 using KvStore.Core.Causality;
 using KvStore.Core.Coordination;
-using KvStore.Core.Identity;
-using KvStore.Core.Placement;
 using KvStore.Core.StrongCalls;
 using KvStore.Wire;
 
@@ -26,7 +24,7 @@ internal sealed class CallOutcomes(RingFollower follower, LatencyWindow latencie
     {
         WriteCall write => WriteResultOf(pending, write, last),
         StrongCall strong =>
-            StrongResults.Of(last, strong.Command is RegisterCommand.Get, pending.Run.MayBeApplied, pending.Attempts),
+            StrongResults.Of(last, strong.Command is StrongOperation.Get, pending.Run.MayBeApplied, pending.Attempts),
         CommandCall command =>
             CommandOutcome.Of(last, pending.Run.MayBeApplied && !command.IsRead, pending.Attempts, command.IsRaw),
         ListCall => ListResult.Of(last),

@@ -21,7 +21,7 @@ internal sealed class RunPlanner(
         var limits = new RunLimits(deadline, call.Timeout, MaxAttempts: 1, HedgeAfter: null)
         {
             IsRead = call is ReadCall or ListCall or WatchCall or CommandCall { IsRead: true }
-                or StrongCall { Command: RegisterCommand.Get },
+                or StrongCall { Command: StrongOperation.Get },
             IsUnrepeatable = call is CommandCall { Invocation.Span: [InvocationFormat.Spanning, ..] },
             RepeatsAreLookups =
                 call is CommandCall command && follower.Ring.Buckets.Find(command.Key.Bucket) is { IsStrong: false },

@@ -95,9 +95,9 @@ internal sealed class ClientTelemetry(ILogger logger, ITimeProvider clock, Addre
             call switch
             {
                 CommandCall command => command.Name,
-                ReadCall or StrongCall { Command: RegisterCommand.Get } => "get",
-                StrongCall { Command: RegisterCommand.CompareAndSet } => "compare_and_set",
-                WriteCall { Value: null } or StrongCall { Command: RegisterCommand.Delete } => "delete",
+                ReadCall or StrongCall { Command: StrongOperation.Get } => "get",
+                StrongCall { Command: StrongOperation.CompareAndSet } => "compare_and_set",
+                WriteCall { Value: null } or StrongCall { Command: StrongOperation.Delete } => "delete",
                 _ => "put",
             },
             ((KeyCall)call).Key.Bucket.Value),

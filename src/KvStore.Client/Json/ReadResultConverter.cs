@@ -1,6 +1,6 @@
 using System.Text.Json;
 using System.Text.Json.Serialization;
-using KvStore.Core.Coordination;
+using KvStore.Core.Calls;
 using KvStore.Core.Objects;
 
 namespace KvStore.Client.Json;

@@ -26,7 +26,7 @@ internal sealed class LockTaker(KvClient client)
         await client.EnsureBucket(bucket, BucketPolicy.Strong, cancelled);
         while (true)
         {
-            var result = await client.Do(bucket, key, new RegisterCommand.Get(), cancelled);
+            var result = await client.Do(bucket, key, new StrongOperation.Get(), cancelled);
             if (result.IsDone)
             {
                 if (!IsFree(terms, result)) return null;

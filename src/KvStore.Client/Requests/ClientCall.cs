@@ -67,7 +67,7 @@ internal sealed record WriteCall(BucketKey Key, ReadOnlyMemory<byte>? Value, Put
     };
 }
 
-internal sealed record StrongCall(BucketKey Key, RegisterCommand Command, TimeSpan Timeout) : KeyCall(Key, Session: null, Timeout)
+internal sealed record StrongCall(BucketKey Key, StrongOperation Command, TimeSpan Timeout) : KeyCall(Key, Session: null, Timeout)
 {
     public override ClientProtocol.StrongKeyRequest RequestOf(RequestId id, TimeSpan budget, bool isRepeat) =>
         new(id, Key, Command, budget) { IsRepeat = isRepeat };

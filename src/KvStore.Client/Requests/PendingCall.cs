@@ -58,7 +58,7 @@ internal sealed class PendingCall(
         ReadCall => ReadResults.Of(last: null, Attempts, ConflictPolicy.Siblings, wallMilliseconds: 0),
         WriteCall write => WriteResults.Of(last: null, mayBeApplied: true, write.IsRepeatable, Attempts),
         StrongCall strong =>
-            StrongResults.Of(last: null, strong.Command is RegisterCommand.Get, mayBeApplied: true, Attempts),
+            StrongResults.Of(last: null, strong.Command is StrongOperation.Get, mayBeApplied: true, Attempts),
         CommandCall command => CommandOutcome.Of(last: null, mayBeApplied: !command.IsRead, Attempts),
         ListCall => ListResult.Of(last: null),
         WatchCall => new WatchResult(),

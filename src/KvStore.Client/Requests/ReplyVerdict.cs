@@ -26,7 +26,7 @@ internal sealed record ReplyVerdict(IWireMessage Answer, bool IsFinal, bool MayB
     {
         ClientProtocol.GetDone get => get.Request,
         ClientProtocol.PutDone put => put.Request,
-        ClientProtocol.StrongKeyDone register => register.Request,
+        ClientProtocol.StrongKeyDone strong => strong.Request,
         ClientProtocol.CommandDone command => command.Request,
         ClientProtocol.BucketChanged bucket => bucket.Request,
         ClientProtocol.KeysListed listed => listed.Request,
@@ -47,8 +47,8 @@ internal sealed record ReplyVerdict(IWireMessage Answer, bool IsFinal, bool MayB
     {
         ClientProtocol.GetDone get => new ReplyVerdict(get, get.Result == GetResult.Done, MayBeApplied: false),
         ClientProtocol.PutDone put => new ReplyVerdict(put, IsFinalWrite(put), put.Result == RequestResult.Unknown),
-        ClientProtocol.StrongKeyDone register => new ReplyVerdict(
-            register, IsFinalChange(register.Outcome), register.Outcome is RegisterOutcome.Unknown),
+        ClientProtocol.StrongKeyDone strong => new ReplyVerdict(
+            strong, IsFinalChange(strong.Outcome), strong.Outcome is StrongOutcome.Unknown),
         ClientProtocol.CommandDone command => new ReplyVerdict(
             command,
             command is { Result: RequestResult.Done } or { Failure: CommandFailure.TooLarge or CommandFailure.OverBudget },
@@ -68,8 +68,8 @@ internal sealed record ReplyVerdict(IWireMessage Answer, bool IsFinal, bool MayB
     /// Returns whether an outcome is final. <c>TooManyChangesSince</c> is: no node can still tell whether the change was made, so
     /// a retry could apply it twice.
     /// </summary>
-    private static bool IsFinalChange(RegisterOutcome outcome) => outcome is RegisterOutcome.Done or RegisterOutcome.Mismatch
-        or RegisterOutcome.Unknown { Reason: RegisterFailure.TooManyChangesSince };
+    private static bool IsFinalChange(StrongOutcome outcome) => outcome is StrongOutcome.Done or StrongOutcome.Mismatch
+        or StrongOutcome.Unknown { Reason: StrongFailure.TooManyChangesSince };
 
     private static bool IsFinalWrite(ClientProtocol.PutDone put) => put.Result == RequestResult.Done
         || (put is { Result: RequestResult.NotDone, Reason: PutReason.Refused }

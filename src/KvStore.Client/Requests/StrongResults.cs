@@ -10,7 +10,7 @@ internal static class StrongResults
 {
     public static StrongResult Of(ReplyVerdict? last, bool isRead, bool mayBeApplied, int attempts) => last?.Answer switch
     {
-        ClientProtocol.StrongKeyDone { Outcome: RegisterOutcome.Done done } => new StrongResult
+        ClientProtocol.StrongKeyDone { Outcome: StrongOutcome.Done done } => new StrongResult
         {
             Status = StrongStatus.Done,
             Data = done.Value.Data,
@@ -18,7 +18,7 @@ internal static class StrongResults
             Attempts = attempts,
         },
         // After an attempt without a reply, a mismatch may be caused by that attempt's own change, or by later ones.
-        ClientProtocol.StrongKeyDone { Outcome: RegisterOutcome.Mismatch mismatch } when !mayBeApplied => new StrongResult
+        ClientProtocol.StrongKeyDone { Outcome: StrongOutcome.Mismatch mismatch } when !mayBeApplied => new StrongResult
         {
             Status = StrongStatus.Mismatch,
             Data = mismatch.Value.Data,
@@ -54,9 +54,9 @@ internal static class StrongResults
 
     private static string Why(IWireMessage? answer, bool mayBeApplied) => answer switch
     {
-        ClientProtocol.StrongKeyDone { Outcome: RegisterOutcome.NotDone not } => Why(not.Reason),
-        ClientProtocol.StrongKeyDone { Outcome: RegisterOutcome.Unknown unknown } => Why(unknown.Reason),
-        ClientProtocol.StrongKeyDone { Outcome: RegisterOutcome.Mismatch mismatch } =>
+        ClientProtocol.StrongKeyDone { Outcome: StrongOutcome.NotDone not } => Why(not.Reason),
+        ClientProtocol.StrongKeyDone { Outcome: StrongOutcome.Unknown unknown } => Why(unknown.Reason),
+        ClientProtocol.StrongKeyDone { Outcome: StrongOutcome.Mismatch mismatch } =>
             $"The key has version {mismatch.Value.Version}, and an earlier attempt got no reply.",
         ClientProtocol.Busy => "The nodes have too many requests. Try again a little later.",
         ClientProtocol.BadRequest { IsWrongType: true } => "The key holds another type, and an earlier attempt got no reply.",
@@ -64,12 +64,12 @@ internal static class StrongResults
         _ => NoReply.Text,
     };
 
-    private static string Why(RegisterFailure reason) => reason switch
+    private static string Why(StrongFailure reason) => reason switch
     {
-        RegisterFailure.NoMajority => "No majority of the key's replicas answered in time.",
-        RegisterFailure.Contention => "Competing requests for the key interrupted this one until the deadline.",
-        RegisterFailure.StaleRing => "The ring has just changed.",
-        RegisterFailure.TooManyChangesSince =>
+        StrongFailure.NoMajority => "No majority of the key's replicas answered in time.",
+        StrongFailure.Contention => "Competing requests for the key interrupted this one until the deadline.",
+        StrongFailure.StaleRing => "The ring has just changed.",
+        StrongFailure.TooManyChangesSince =>
             "The key has had too many changes to tell whether an earlier attempt was one of them.",
         _ => throw new UnreachableException(),
     };

@@ -38,7 +38,7 @@ internal sealed class TypedKeys<T>(KvClient client, BucketName bucket, BucketOpt
         var definition = await Definition(cancelled);
         if (definition.IsStrong)
         {
-            var strong = (await client.Do(bucket, key, new RegisterCommand.Get(), cancelled)).EnsureDone();
+            var strong = (await client.Do(bucket, key, new StrongOperation.Get(), cancelled)).EnsureDone();
             return new TypedRead<T>(
                 strong.Data is { } data ? Deserialize(key, data) : default,
                 new WatchedKey(key.Memory, strong.Version, strong.Data is not null));

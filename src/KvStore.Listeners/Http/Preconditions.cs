@@ -30,7 +30,7 @@ internal static class Preconditions
             if (none.ToString().Trim() != "*")
                 return Problem.Wrong("If-None-Match of a write must be *: only if there is no value. Nothing was changed.");
             return options.Bucket.IsStrong
-                ? options with { Expected = new RegisterExpectation.IsAbsent() }
+                ? options with { Expected = new StrongExpectation.IsAbsent() }
                 : options with { IsConditional = true };
         }
         if (!EntityTagHeaderValue.TryParseStrictList(match, out var tags) || tags is not [{ IsWeak: false } tag]
@@ -43,7 +43,7 @@ internal static class Preconditions
     private static Outcome<VersionOptions> OfTag(string tag, VersionOptions options)
     {
         if (options.Bucket.IsStrong && ulong.TryParse(tag, NumberStyles.None, CultureInfo.InvariantCulture, out var version))
-            return options with { Expected = new RegisterExpectation.HasVersion(version) };
+            return options with { Expected = new StrongExpectation.HasVersion(version) };
         if (!options.Bucket.IsStrong && tag.Length > 0 && Base64Url.IsValid(tag))
             return options with { Context = Base64Url.DecodeFromUtf8(Encoding.ASCII.GetBytes(tag)), IsConditional = true };
         return new Problem(

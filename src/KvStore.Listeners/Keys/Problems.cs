@@ -38,15 +38,15 @@ internal static class Problems
     };
 
     /// <summary>Returns the problem of an operation on a strong key, or null if it succeeded.</summary>
-    public static Problem? OfRegister(IWireMessage? answer) => answer switch
+    public static Problem? OfStrong(IWireMessage? answer) => answer switch
     {
         null => new Problem("UNKNOWN", $"{NoAnswer}; a change may or may not be applied: read the key to find out"),
-        ClientProtocol.StrongKeyDone { Outcome: RegisterOutcome.Done } => null,
-        ClientProtocol.StrongKeyDone { Outcome: RegisterOutcome.NotDone not } =>
+        ClientProtocol.StrongKeyDone { Outcome: StrongOutcome.Done } => null,
+        ClientProtocol.StrongKeyDone { Outcome: StrongOutcome.NotDone not } =>
             new Problem("TRYAGAIN", $"{Why(not.Reason)}; nothing was changed"),
-        ClientProtocol.StrongKeyDone { Outcome: RegisterOutcome.Unknown unknown } => new Problem(
+        ClientProtocol.StrongKeyDone { Outcome: StrongOutcome.Unknown unknown } => new Problem(
             "UNKNOWN", $"{Why(unknown.Reason)}; the change may or may not be applied: read the key to find out"),
-        ClientProtocol.StrongKeyDone { Outcome: RegisterOutcome.Mismatch } => new Problem(
+        ClientProtocol.StrongKeyDone { Outcome: StrongOutcome.Mismatch } => new Problem(
             "MISMATCH", "the key is not what was expected; nothing was changed, read it and decide again"),
         _ => Common(answer),
     };
@@ -140,12 +140,12 @@ internal static class Problems
         _ => throw new UnreachableException(),
     };
 
-    private static string Why(RegisterFailure reason) => reason switch
+    private static string Why(StrongFailure reason) => reason switch
     {
-        RegisterFailure.NoMajority => "no majority of the key's replicas answered in time",
-        RegisterFailure.Contention => "competing requests for the key interrupted this one until the deadline",
-        RegisterFailure.StaleRing => "the ring has just changed",
-        RegisterFailure.TooManyChangesSince => "the key has had too many changes to tell whether the first try was one of them",
+        StrongFailure.NoMajority => "no majority of the key's replicas answered in time",
+        StrongFailure.Contention => "competing requests for the key interrupted this one until the deadline",
+        StrongFailure.StaleRing => "the ring has just changed",
+        StrongFailure.TooManyChangesSince => "the key has had too many changes to tell whether the first try was one of them",
         _ => throw new UnreachableException(),
     };
 }

@@ -10,12 +10,12 @@ internal sealed class StrongKeys(KeyValueGateway gateway) : IKeySpace
 {
     /// <summary>Reads the key. A hash, list, set or sorted set is returned without its members.</summary>
     public async Task<Outcome<KeyValue>> Read(BucketKey key, CancellationToken cancelled) =>
-        await gateway.Ask(gateway.Register(key, new RegisterCommand.Get()), cancelled) switch
+        await gateway.Ask(gateway.Strong(key, new StrongOperation.Get()), cancelled) switch
         {
-            ClientProtocol.StrongKeyDone { Outcome: RegisterOutcome.Done done } => KeyValue.Of(done.Value),
+            ClientProtocol.StrongKeyDone { Outcome: StrongOutcome.Done done } => KeyValue.Of(done.Value),
             ClientProtocol.BadRequest { Mismatch: { } typeMismatch } =>
                 new KeyValue(Exists: true, default, typeMismatch.ExpiresAt, typeMismatch.Version) { Type = typeMismatch.Type },
-            var answer => Problems.OfRegister(answer)!,
+            var answer => Problems.OfStrong(answer)!,
         };
 
     /// <summary>Runs the command on the key's leader.</summary>

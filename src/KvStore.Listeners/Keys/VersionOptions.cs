@@ -23,7 +23,7 @@ internal sealed record VersionOptions(BucketDefinition Bucket)
     public bool Overwrites { get; init; }
 
     /// <summary>The precondition for writing a strong key; null for none.</summary>
-    public RegisterExpectation? Expected { get; init; }
+    public StrongExpectation? Expected { get; init; }
 
     /// <summary>The expiry in milliseconds since 1970; 0 for none.</summary>
     public long ExpiresAt { get; init; }

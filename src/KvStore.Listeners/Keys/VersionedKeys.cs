@@ -21,7 +21,7 @@ internal sealed class VersionedKeys(KeyValueGateway gateway)
 
     public async Task<Outcome<Versions>> Read(BucketKey key, VersionOptions options, CancellationToken cancelled)
     {
-        if (options.Bucket.IsStrong) return await Do(key, new RegisterCommand.Get(), options, cancelled);
+        if (options.Bucket.IsStrong) return await Do(key, new StrongOperation.Get(), options, cancelled);
         var get = gateway.Get(key) with { Quorum = options.Quorum, Monotonic = options.IsMonotonic, WantsContext = true };
         var answer = await gateway.Ask(get with { Budget = options.Budget ?? get.Budget }, cancelled);
         if (answer is not ClientProtocol.GetDone { Result: GetResult.Done } done) return Problems.OfRead(answer);
@@ -57,25 +57,25 @@ internal sealed class VersionedKeys(KeyValueGateway gateway)
         return new Versions([], done.Context, Version: null, done.Tally);
     }
 
-    private static RegisterCommand CommandOf(ReadOnlyMemory<byte>? value, RegisterExpectation? expected) =>
+    private static StrongOperation CommandOf(ReadOnlyMemory<byte>? value, StrongExpectation? expected) =>
         (expected, value) switch
         {
-            ({ } known, _) => new RegisterCommand.CompareAndSet(known, value),
-            (null, { } bytes) => new RegisterCommand.Put(bytes),
-            _ => new RegisterCommand.Delete(),
+            ({ } known, _) => new StrongOperation.CompareAndSet(known, value),
+            (null, { } bytes) => new StrongOperation.Put(bytes),
+            _ => new StrongOperation.Delete(),
         };
 
     private async Task<Outcome<Versions>> Do(
-        BucketKey key, RegisterCommand command, VersionOptions options, CancellationToken cancelled)
+        BucketKey key, StrongOperation command, VersionOptions options, CancellationToken cancelled)
     {
-        var request = gateway.Register(key, command);
+        var request = gateway.Strong(key, command);
         var answer = await gateway.Ask(request with { Budget = options.Budget ?? request.Budget }, cancelled);
-        if (answer is ClientProtocol.StrongKeyDone { Outcome: RegisterOutcome.Mismatch mismatch })
+        if (answer is ClientProtocol.StrongKeyDone { Outcome: StrongOutcome.Mismatch mismatch })
             return new Problem(
                 "MISMATCH", $"the key has version {mismatch.Value.Version}; nothing was changed, read it and decide again");
-        if (answer is null && command is RegisterCommand.Get) return Problems.OfRead(answer);
-        if (Problems.OfRegister(answer) is { } failed) return failed;
-        var done = (RegisterOutcome.Done)((ClientProtocol.StrongKeyDone)answer!).Outcome;
+        if (answer is null && command is StrongOperation.Get) return Problems.OfRead(answer);
+        if (Problems.OfStrong(answer) is { } failed) return failed;
+        var done = (StrongOutcome.Done)((ClientProtocol.StrongKeyDone)answer!).Outcome;
         return new Versions(done.Value.Data is { } bytes ? [bytes] : [], default, done.Version, default!);
     }
 }

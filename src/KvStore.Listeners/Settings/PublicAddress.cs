@@ -2,7 +2,7 @@ using System.Diagnostics.CodeAnalysis;
 using System.Globalization;
 using System.Net;
 using System.Text.RegularExpressions;
-using KvStore.Core.Membership;
+using KvStore.Core.Gossip;
 
 namespace KvStore.Listeners.Settings;
 

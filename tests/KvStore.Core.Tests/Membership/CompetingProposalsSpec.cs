@@ -52,7 +52,7 @@ public sealed class CompetingProposalsSpec
             var logs = new Dictionary<NodeId, RingLog>();
             foreach (var node in ring.Voters())
             {
-                logs[node] = new RingLog(node, ring.Cluster, new BallotSource(node, 1), new RegisterOptions());
+                logs[node] = new RingLog(node, ring.Cluster, new BallotSource(node, 1), new PaxosOptions());
                 logs[node].Recover(ring, RingEpoch.None, AcceptorState<Ring>.Empty);
                 At(seed % 2 * _random.NextDouble() * (syncMs + roundTripMs), node, log => log.Propose(next, _effects));
             }

@@ -1,5 +1,6 @@
 using KvStore.Core.Buckets;
 using KvStore.Core.Coordination;
+using KvStore.Core.Gossip;
 using KvStore.Core.Health;
 using KvStore.Core.Identity;
 using KvStore.Core.Membership;

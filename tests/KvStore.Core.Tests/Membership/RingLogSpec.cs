@@ -16,7 +16,7 @@ public sealed class RingLogSpec
     public void A_node_without_a_ring_requests_it_from_a_member_that_looks_for_it()
     {
         var (joining, member) = (Rings.Node(4), Rings.Node(2));
-        var log = new RingLog(joining, ClusterId.None, new BallotSource(joining, 1), new RegisterOptions());
+        var log = new RingLog(joining, ClusterId.None, new BallotSource(joining, 1), new PaxosOptions());
         var request = new RingLogMessage.Behind(ClusterId.None, RingEpoch.None);
 
         log.OnMessage(member, request with { Current = RingEpoch.First }, random: 0, _effects);
@@ -298,7 +298,7 @@ public sealed class RingLogSpec
     {
         var self = Rings.Node(1);
         var ring = Rings.Of(3, 64).WithIdentity([1, 2, 3]);
-        var log = new RingLog(self, ring.Cluster, new BallotSource(self, 1), new RegisterOptions())
+        var log = new RingLog(self, ring.Cluster, new BallotSource(self, 1), new PaxosOptions())
         {
             Identity = new ClusterIdentity(() => ring, self, own: 1, _ => null),
         };
@@ -313,7 +313,7 @@ public sealed class RingLogSpec
     public void A_joining_node_does_not_store_a_ring_from_before_its_admission()
     {
         var joining = Rings.Node(4);
-        var log = new RingLog(joining, ClusterId.None, new BallotSource(joining, 1), new RegisterOptions());
+        var log = new RingLog(joining, ClusterId.None, new BallotSource(joining, 1), new PaxosOptions());
 
         log.OnMessage(Rings.Node(1), new RingLogMessage.Learned(Rings.Of(3, 64)), 0, _effects);
 
@@ -388,7 +388,7 @@ public sealed class RingLogSpec
 
     private static RingLog Log(int node, Ring ring)
     {
-        var log = new RingLog(Rings.Node(node), ring.Cluster, new BallotSource(Rings.Node(node), 1), new RegisterOptions());
+        var log = new RingLog(Rings.Node(node), ring.Cluster, new BallotSource(Rings.Node(node), 1), new PaxosOptions());
         log.Recover(ring, RingEpoch.None, AcceptorState<Ring>.Empty);
         return log;
     }

@@ -1,4 +1,3 @@
-using System.Collections.Immutable;
 using KvStore.Core.Identity;
 using KvStore.Core.Membership;
 using KvStore.Core.Paxos;
@@ -72,7 +71,7 @@ internal sealed class RingLogWorld
         var start = _starts[node] = _starts.GetValueOrDefault(node) + 1;
         var (ring, slot, vote) = _disks[node];
         var cluster = ring?.Cluster ?? ClusterId.None;
-        var log = new RingLog(node, cluster, new BallotSource(node, start), new RegisterOptions());
+        var log = new RingLog(node, cluster, new BallotSource(node, start), new PaxosOptions());
         log.Recover(ring, slot, vote);
         _logs[node] = log;
         if (_inFlight.Remove(node, out var lost))

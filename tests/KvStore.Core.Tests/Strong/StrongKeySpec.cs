@@ -25,7 +25,7 @@ public sealed class StrongKeySpec
     {
         for (var i = 0; i < 600; i++) _rows.Put($"k{i}", 1, expiresAt: _rows.Wall + 1000);
         Assert.Equal(2UL, _rows.Put("k0", 2));
-        _rows.Do("k0", new RegisterCommand.Delete());
+        _rows.Do("k0", new StrongOperation.Delete());
         Assert.Equal(599, _rows.Count());
         _rows.Wait(TimeSpan.FromSeconds(1));
         Assert.Equal((0, (null, 2UL)), (_rows.Count(), _rows.Get("k1")));
@@ -77,11 +77,11 @@ public sealed class StrongKeySpec
     public void The_size_of_the_rows_includes_strong_keys_until_their_bucket_is_emptied()
     {
         var tally = new RowTally(extension: null);
-        _rows.Do("k", new RegisterCommand.Put(new byte[500]));
+        _rows.Do("k", new StrongOperation.Put(new byte[500]));
         tally.Load(_rows.Disk);
         Assert.InRange(tally.Bytes, 500, 550);
 
-        _rows.Do("k", new RegisterCommand.Put(new byte[200]));
+        _rows.Do("k", new StrongOperation.Put(new byte[200]));
         Array.ForEach(_rows.Written, tally.Apply);
         Assert.InRange(tally.Bytes, 200, 250);
 
@@ -120,7 +120,7 @@ public sealed class StrongKeySpec
     [InlineData(RecentReplies.MaxRecent, false)]
     public void A_repeated_request_whose_record_was_evicted_does_not_run(int later, bool isRecorded)
     {
-        var put = new StrongCommand(LogWorld.KeyOf("k"), new RegisterCommand.Put(new byte[1]));
+        var put = new StrongCommand(LogWorld.KeyOf("k"), new StrongOperation.Put(new byte[1]));
         for (var i = 0; i <= later; i++) _rows.Run(put, new CallIdentity(new RequestId(1, (ulong)i + 1)));
         Assert.Equal(
             isRecorded ? RequestResult.Done : RequestResult.Unknown,
@@ -132,7 +132,7 @@ public sealed class StrongKeySpec
     public void Neither_a_request_nor_a_sweep_loads_more_than_its_limit()
     {
         string[] names = [.. Enumerable.Range(0, 17).Select(number => $"k{number}")];
-        var put = new RegisterCommand.Put(new byte[4 << 20]) { ExpiresAt = _rows.Wall + 1 };
+        var put = new StrongOperation.Put(new byte[4 << 20]) { ExpiresAt = _rows.Wall + 1 };
         foreach (var name in names) _rows.Do(name, put);
         Assert.Equal(CommandFailure.OverBudget, _rows.Run(new Edit(names, _ => [])).Failure);
 
@@ -194,7 +194,7 @@ public sealed class StrongKeySpec
     public void Pages_of_a_listing_have_each_live_key_once()
     {
         for (var i = 0; i < 100; i++) _rows.Put($"k{i}", 1, expiresAt: i % 10 == 0 ? _rows.Wall + 1 : 0);
-        _rows.Do("k1", new RegisterCommand.Delete());
+        _rows.Do("k1", new StrongOperation.Delete());
         _rows.Wall++;
         var listed = new List<Key>();
         for (ScanPosition? from = ScanPosition.Start; from is { } position;)
@@ -223,7 +223,7 @@ public sealed class StrongKeySpec
     {
         var elsewhere = new BucketKey(LogWorld.Bucket.Name, Key.Of("untagged"));
 
-        var result = _rows.Run(new StrongCommand(elsewhere, new RegisterCommand.Put(new byte[1])));
+        var result = _rows.Run(new StrongCommand(elsewhere, new StrongOperation.Put(new byte[1])));
 
         Assert.Equal(LogResult.NotDone(CommandFailure.StaleRing), result);
     }
@@ -244,7 +244,7 @@ public sealed class StrongKeySpec
         _rows.Wall += 1000;
         _rows.Majority = MajorityTime.Unknown;
 
-        Assert.IsType<Postponed>(_rows.Do("k", new RegisterCommand.Get()));
+        Assert.IsType<Postponed>(_rows.Do("k", new StrongOperation.Get()));
     }
 
     [Fact]

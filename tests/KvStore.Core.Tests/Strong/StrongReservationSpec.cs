@@ -38,8 +38,8 @@ public sealed class StrongReservationSpec
         _rows.Run(Part(1, Increment("a", "b")));
         IRowFunction[] requests =
         [
-            new StrongCommand(LogWorld.KeyOf("a"), new RegisterCommand.Get()),
-            new StrongCommand(LogWorld.KeyOf("b"), new RegisterCommand.Put(new byte[1])),
+            new StrongCommand(LogWorld.KeyOf("a"), new StrongOperation.Get()),
+            new StrongCommand(LogWorld.KeyOf("b"), new StrongOperation.Put(new byte[1])),
             Increment("c", "b"), Part(2, Increment("b")), new Discovering("c", "a"),
         ];
         Assert.All(requests, request => Assert.IsType<LogAnswer.KeyReserved>(_rows.Run(request).Answer));

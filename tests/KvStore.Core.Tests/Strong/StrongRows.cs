@@ -51,7 +51,7 @@ internal sealed class StrongRows
     public ReadOnlyMemory<byte> Ask(RowRequest request, CallIdentity? identity = null) =>
         Run(RowRequest.Decode(request.Encode())!, identity).EncodedReply();
 
-    public object? Do(string key, RegisterCommand command, CallIdentity? identity = null) =>
+    public object? Do(string key, StrongOperation command, CallIdentity? identity = null) =>
         Run(new StrongCommand(LogWorld.KeyOf(key), command), identity).Answer switch
         {
             StrongCommand.Decided decided => decided.Outcome,
@@ -59,10 +59,10 @@ internal sealed class StrongRows
         };
 
     public ulong Put(string key, byte value, long expiresAt = 0) =>
-        ((RegisterOutcome.Done)Do(key, new RegisterCommand.Put(new[] { value }) { ExpiresAt = expiresAt })!).Version;
+        ((StrongOutcome.Done)Do(key, new StrongOperation.Put(new[] { value }) { ExpiresAt = expiresAt })!).Version;
 
     public (int? Value, ulong Version) Get(string key) =>
-        (RegisterOutcome.Done)Do(key, new RegisterCommand.Get())! is var done
+        (StrongOutcome.Done)Do(key, new StrongOperation.Get())! is var done
             ? (done.Value.Data?.Span[0], done.Version)
             : default;
 

@@ -1,6 +1,6 @@
+using KvStore.Core.Gossip;
 using KvStore.Core.Health;
 using KvStore.Core.Identity;
-using KvStore.Core.Membership;
 using KvStore.Core.Placement;
 using KvStore.Core.Termination;
 

@@ -68,7 +68,7 @@ public sealed partial class EveryRightSpec
         Assert.Equal(
             Remoting.KindsOf<BucketChange>(), requests.OfType<ChangeBucket>().Select(one => one.Change.GetType()).ToHashSet());
         Assert.Equal(
-            Remoting.KindsOf<RegisterCommand>(),
+            Remoting.KindsOf<StrongOperation>(),
             requests.OfType<StrongKeyRequest>().Select(one => one.Command.GetType()).ToHashSet());
         Assert.Equal(
             Remoting.KindsOf<RowRequest>(),
@@ -190,7 +190,7 @@ public sealed partial class EveryRightSpec
         {
             var (key, strong) = (KeyOf($"{bucket}-wire", name), KeyOf($"{bucket}-rows", name));
             var (read, write) = (new Need(Role.Read, bucket, name), new Need(Role.Write, bucket, name));
-            var ifAbsent = new RegisterCommand.CompareAndSet(new RegisterExpectation.IsAbsent(), Value);
+            var ifAbsent = new StrongOperation.CompareAndSet(new StrongExpectation.IsAbsent(), Value);
             var restored = new RestoreBatch([new RestoredKey(key.Key, [new RestoredValue(Value, 0)], Version: 0)], true);
             var set = InvocationCodec.Encode(Transaction.Of([], [new Invocation("SET", [key.Key.Memory, Value])]));
             byte[] spanning = [InvocationFormat.Spanning, .. set.Span];
@@ -202,9 +202,9 @@ public sealed partial class EveryRightSpec
                 (Command(key, "INCR", name), write), (Command(key, "INCR", "own"), write),
                 (Run(key, RestoreCodec.Encode(restored)), Admin),
                 (new AnnouncementProtocol.Watch(Next, Next, 0, Interest.In(key), Ends: false), read),
-                (new StrongKeyRequest(Next, strong, new RegisterCommand.Get(), Budget), read),
-                (new StrongKeyRequest(Next, strong, new RegisterCommand.Put(Value), Budget), write),
-                (new StrongKeyRequest(Next, strong, new RegisterCommand.Delete(), Budget), write),
+                (new StrongKeyRequest(Next, strong, new StrongOperation.Get(), Budget), read),
+                (new StrongKeyRequest(Next, strong, new StrongOperation.Put(Value), Budget), write),
+                (new StrongKeyRequest(Next, strong, new StrongOperation.Delete(), Budget), write),
                 (new StrongKeyRequest(Next, strong, ifAbsent, Budget), write),
             ];
         }
@@ -256,7 +256,7 @@ public sealed partial class EveryRightSpec
             [
                 new Put(Next, key, Value, Budget) { ForwardedAtEpoch = epoch },
                 Command(key, "INCR", "own") with { ForwardedAtEpoch = epoch },
-                new StrongKeyRequest(Next, strong, new RegisterCommand.Delete(), Budget) { ForwardedAtEpoch = epoch },
+                new StrongKeyRequest(Next, strong, new StrongOperation.Delete(), Budget) { ForwardedAtEpoch = epoch },
                 Run(SliceOf("own"), new WriteRows(SliceOf("own"), [], [new SortedRow(Value, Value)]).Encode()),
                 Run(strong, new ListStrongKeys(strong.Bucket, default, Max: 10, Only: null).Encode()),
                 Run(strong, new CountStrongKeys(strong.Bucket).Encode()),

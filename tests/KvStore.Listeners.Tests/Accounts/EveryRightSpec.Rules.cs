@@ -130,7 +130,7 @@ public sealed partial class EveryRightSpec
         foreach (var (request, _) in Remoting.Cases().Where(one => one.Need.Bucket == "other"))
         {
             var removes = request is Put { Value: null } or ChangeBucket
-                or StrongKeyRequest { Command: Core.StrongCalls.RegisterCommand.Delete };
+                or StrongKeyRequest { Command: Core.StrongCalls.StrongOperation.Delete };
             Assert.True(removes == await IsDeniedOnWire(connection, request), $"{request}");
         }
         using var http = new HttpCaller(Fixture, Ruled);

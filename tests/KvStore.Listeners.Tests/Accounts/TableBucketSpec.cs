@@ -66,7 +66,7 @@ public sealed class TableBucketSpec(AccountsFixture node) : IClassFixture<Accoun
         [
             new Put(Next(), key, value, Budget),
             new StrongKeyRequest(
-                Next(), key, new RegisterCommand.CompareAndSet(new RegisterExpectation.IsAbsent(), value), Budget),
+                Next(), key, new StrongOperation.CompareAndSet(new StrongExpectation.IsAbsent(), value), Budget),
             new RunCommand(Next(), key, RestoreCodec.Encode(restored), Budget),
             new ChangeBucket(Next(), new BucketChange.Empty(TableBucket.Name)),
             new ChangeBucket(Next(), new BucketChange.Drop(TableBucket.Name)),

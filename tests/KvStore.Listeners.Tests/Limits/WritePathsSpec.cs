@@ -127,7 +127,7 @@ public sealed class WritePathsSpec(LimitedNode node) : IClassFixture<LimitedNode
             "HTTP" => await node.Send(HttpMethod.Put, $"/v1/buckets/{bucket}/keys/{key}", bytes),
             "HTTP conditional" => await node.Send(HttpMethod.Put, $"/v1/buckets/{bucket}/keys/{key}", bytes, ifAbsent: true),
             "HTTP field" => await node.Send(HttpMethod.Put, $"/v1/buckets/{bucket}/hashes/{key}?field=f", bytes),
-            "coordinator write" when bucket == "strong" => await Ask(node.Gateway.Register(name, new RegisterCommand.Put(bytes))),
+            "coordinator write" when bucket == "strong" => await Ask(node.Gateway.Strong(name, new StrongOperation.Put(bytes))),
             "coordinator write" => await Ask(node.Gateway.Put(name, bytes)),
             "coordinator command" => await Run(name, InvocationCodec.Encode(new Invocation("SET", [name.Key.Memory, bytes]))),
             "import" => await Run(name, LimitedNode.Batch(bucket, key, value)),
@@ -154,7 +154,7 @@ public sealed class WritePathsSpec(LimitedNode node) : IClassFixture<LimitedNode
             error.Text,
         ClientProtocol.CommandDone { Result: RequestResult.Done } => null,
         ClientProtocol.PutDone { Result: RequestResult.Done } => null,
-        ClientProtocol.StrongKeyDone { Outcome: RegisterOutcome.Done } => null,
+        ClientProtocol.StrongKeyDone { Outcome: StrongOutcome.Done } => null,
         var other => $"unexpected reply: {other}",
     };
 }

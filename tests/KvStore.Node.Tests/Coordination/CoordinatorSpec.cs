@@ -13,6 +13,7 @@ using KvStore.Node.Calls;
 using KvStore.Node.Clocks;
 using KvStore.Node.Coordination;
 using KvStore.Node.Coordinator;
+using KvStore.Node.Gossip;
 using KvStore.Node.Links;
 using KvStore.Node.Membership;
 using KvStore.Node.PartitionLogs;
@@ -184,7 +185,7 @@ public sealed class CoordinatorSpec : ActorSpec
         var (other, client) = (RingMember.Of(new NodeId(9, 9), "127.0.0.1:1"), CreateTestProbe());
         _context.Peers.OnLinkOpened(_context.Peers.AddressOf(other), TestActor);
         var calls = new ClientCalls(_context, extension: null, () => TimeSpan.Zero);
-        var request = DoOf(bucket => new BucketKey(bucket, Key.Of("k"))) with { Command = new RegisterCommand.Put(new byte[1]) };
+        var request = DoOf(bucket => new BucketKey(bucket, Key.Of("k"))) with { Command = new StrongOperation.Put(new byte[1]) };
         _context.LeaderGate.Slots.Take();
         var call = calls.Begin(new LogRequest(default, new(request, RequestOrigin.Client, client)))!;
         call.Identity = call.Identity with { ProposedVersion = isProposed ? 1 : null };
@@ -197,7 +198,7 @@ public sealed class CoordinatorSpec : ActorSpec
         var arrived = new LogRequest(default, new(relayed.Request, RequestOrigin.Client, client), relayed);
         Assert.Equal(call.Identity, calls.Begin(arrived)!.Identity);
 
-        if (isProposed) Assert.IsType<RegisterOutcome.Unknown>(client.ExpectMsg<ClientProtocol.StrongKeyDone>().Outcome);
+        if (isProposed) Assert.IsType<StrongOutcome.Unknown>(client.ExpectMsg<ClientProtocol.StrongKeyDone>().Outcome);
         else client.ExpectMsg<ClientProtocol.Busy>();
 
         var mismatch = new ClientProtocol.BadRequest(request.Request, "") { Mismatch = new(default, 1, 0) };
@@ -229,7 +230,7 @@ public sealed class CoordinatorSpec : ActorSpec
     private ClientProtocol.Put PutOf(Func<BucketName, BucketKey> key) => new(Next(), key(BucketName.Default), null, Budget);
 
     private ClientProtocol.StrongKeyRequest DoOf(Func<BucketName, BucketKey> key) =>
-        new(Next(), key(Strong), new RegisterCommand.Get(), Budget);
+        new(Next(), key(Strong), new StrongOperation.Get(), Budget);
 
     private IActorRef Start(RequestContext context, int maxInFlight = 2) =>
         new Coordinators(context, count: 1, maxInFlight, Sys.ActorOf).Actors[0];

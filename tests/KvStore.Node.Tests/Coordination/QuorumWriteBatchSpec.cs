@@ -13,6 +13,7 @@ using KvStore.Node.Actors;
 using KvStore.Node.Calls;
 using KvStore.Node.Clocks;
 using KvStore.Node.Coordination;
+using KvStore.Node.Gossip;
 using KvStore.Node.Leaders;
 using KvStore.Node.Links;
 using KvStore.Node.Membership;

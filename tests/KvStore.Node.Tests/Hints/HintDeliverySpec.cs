@@ -7,6 +7,7 @@ using KvStore.Core.Identity;
 using KvStore.Core.Placement;
 using KvStore.Node.AntiEntropy;
 using KvStore.Node.Disk;
+using KvStore.Node.Gossip;
 using KvStore.Node.Hints;
 using KvStore.Node.Links;
 using KvStore.Node.Membership;

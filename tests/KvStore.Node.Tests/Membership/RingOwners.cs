@@ -1,8 +1,8 @@
 using System.Collections.Immutable;
 using Akka.Actor;
 using Akka.Configuration;
+using KvStore.Core.Gossip;
 using KvStore.Core.Identity;
-using KvStore.Core.Membership;
 using KvStore.Core.Paxos;
 using KvStore.Core.Placement;
 using KvStore.Node.Gossip;
@@ -142,7 +142,7 @@ internal sealed class RingOwners : IDisposable
                 TickInterval = TimeSpan.FromMilliseconds(30),
                 ProposalTimeout = all._proposalTimeout,
                 LongestPause = TimeSpan.FromMilliseconds(300),
-                Rounds = new RegisterOptions { RoundTimeout = TimeSpan.FromMilliseconds(100) },
+                Rounds = new PaxosOptions { RoundTimeout = TimeSpan.FromMilliseconds(100) },
             }));
         }
 

@@ -4,6 +4,7 @@ using Akka.Event;
 using KvStore.Core.Identity;
 using KvStore.Core.Membership;
 using KvStore.Core.Placement;
+using KvStore.Node.Gossip;
 using KvStore.Node.Membership;
 using KvStore.Node.RingOwner;
 using KvStore.Wire;

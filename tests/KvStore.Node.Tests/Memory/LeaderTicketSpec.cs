@@ -6,7 +6,7 @@ using KvStore.Core.Paxos;
 using KvStore.Node.Actors;
 using KvStore.Node.Calls;
 using KvStore.Node.Clocks;
-using KvStore.Node.Coordination;
+using KvStore.Node.Gossip;
 using KvStore.Node.Links;
 using KvStore.Node.Membership;
 using KvStore.Node.Memory;

@@ -11,26 +11,26 @@ namespace KvStore.Simulator.Histories;
 /// <param name="Command">The request.</param>
 /// <param name="Outcome">The reply; null if there was none or the outcome is unknown.</param>
 internal sealed record RegisterCall(
-    int Client, BucketKey Key, TimeSpan Sent, TimeSpan Done, RegisterCommand Command, RegisterOutcome? Outcome)
+    int Client, BucketKey Key, TimeSpan Sent, TimeSpan Done, StrongOperation Command, StrongOutcome? Outcome)
 {
     /// <summary>The value in the reply; null if it has none.</summary>
     public VersionedData? Value => Outcome switch
     {
-        RegisterOutcome.Done done => done.Value,
-        RegisterOutcome.Mismatch mismatch => mismatch.Value,
+        StrongOutcome.Done done => done.Value,
+        StrongOutcome.Mismatch mismatch => mismatch.Value,
         _ => null,
     };
 
     /// <summary>The data that it writes if it takes effect; null for a read.</summary>
     public ReadOnlyMemory<byte>? Writes => Command switch
     {
-        RegisterCommand.Put put => put.Data,
-        RegisterCommand.CompareAndSet set => set.Data,
+        StrongOperation.Put put => put.Data,
+        StrongOperation.CompareAndSet set => set.Data,
         _ => null,
     };
 
     /// <summary>Whether the call is known to have changed the register.</summary>
-    public bool HasChanged => Outcome is RegisterOutcome.Done && Command is not RegisterCommand.Get;
+    public bool HasChanged => Outcome is StrongOutcome.Done && Command is not StrongOperation.Get;
 
     public override string ToString() => $"{Command.GetType().Name} by {Client} in {Sent}..{Done}: version {Value?.Version}";
 }

@@ -24,7 +24,7 @@ internal static class RegisterChecker
             if (call is
                 {
                     HasChanged: true,
-                    Command: RegisterCommand.CompareAndSet { Expected: RegisterExpectation.HasVersion expected },
+                    Command: StrongOperation.CompareAndSet { Expected: StrongExpectation.HasVersion expected },
                 }
                 && version != expected.Version + 1)
                 yield return $"{key}: it was set though it was not what was expected: {call}";
@@ -47,7 +47,7 @@ internal static class RegisterChecker
                 yield return $"{key}: version {version.Key} has two values";
             var writer = Array.Find(calls, call => call.Writes is { } written && written.Span.SequenceEqual(data.Span));
             if (writer is null) yield return $"{key}: nobody has written what version {version.Key} holds";
-            else if (writer.Outcome is RegisterOutcome.Mismatch or RegisterOutcome.NotDone)
+            else if (writer.Outcome is StrongOutcome.Mismatch or StrongOutcome.NotDone)
                 yield return $"{key}: version {version.Key} has a write that was reported as not done: {writer}";
         }
     }

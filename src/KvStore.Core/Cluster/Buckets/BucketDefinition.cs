@@ -75,16 +75,16 @@ public sealed record BucketDefinition(
         asked != 0 || DefaultTtl is not { } ttl ? asked : wallMilliseconds + (long)ttl.TotalMilliseconds;
 
     /// <summary>Validates a request against this bucket and determines its quorum.</summary>
-    /// <param name="asRegister">Whether the request is one on a strong key.</param>
+    /// <param name="isStrong">Whether the request is one on a strong key.</param>
     /// <param name="asked">The requested quorum; null for the bucket's default.</param>
     /// <param name="quorum">The quorum to use.</param>
     /// <param name="error">The error message if the request is invalid.</param>
     [SuppressMessage("Design", "CA1021", Justification = "The pattern of Quorum.TryReplaceBy.")]
-    public bool Admits(bool asRegister, Quorum? asked, out Quorum quorum, [NotNullWhen(false)] out string? error)
+    public bool Admits(bool isStrong, Quorum? asked, out Quorum quorum, [NotNullWhen(false)] out string? error)
     {
         if (!Quorum.TryReplaceBy(asked, out quorum, out error))
             return false;
-        if (asRegister != IsStrong)
+        if (isStrong != IsStrong)
         {
             error = IsStrong
                 ? $"Bucket '{Name}' is strong: its keys have versions, not siblings and contexts. Nothing was done."

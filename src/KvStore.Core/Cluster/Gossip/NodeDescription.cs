@@ -3,7 +3,7 @@ using KvStore.Core.Health;
 using KvStore.Core.Identity;
 using KvStore.Core.Placement;
 
-namespace KvStore.Core.Membership;
+namespace KvStore.Core.Gossip;
 
 /// <summary>
 /// The part of a node's heartbeat that rarely changes. A node that reports no description has the defaults.

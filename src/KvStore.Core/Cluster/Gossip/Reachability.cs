@@ -1,7 +1,7 @@
 using System.Collections.Immutable;
 using KvStore.Core.Identity;
 
-namespace KvStore.Core.Membership;
+namespace KvStore.Core.Gossip;
 
 /// <summary>
 /// A snapshot of the nodes that this node considers reachable. It determines fallbacks and the order of requests, but never

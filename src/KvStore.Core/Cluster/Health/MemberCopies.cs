@@ -1,5 +1,5 @@
+using KvStore.Core.Gossip;
 using KvStore.Core.Identity;
-using KvStore.Core.Membership;
 using KvStore.Core.Placement;
 
 namespace KvStore.Core.Health;

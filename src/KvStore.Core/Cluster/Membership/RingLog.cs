@@ -22,7 +22,7 @@ internal sealed class RingLog
 
     private readonly NodeId _self;
     private readonly BallotSource _ballots;
-    private readonly RegisterOptions _options;
+    private readonly PaxosOptions _options;
     private readonly RoundBackoff _backoff;
     private AcceptorState<Ring> _vote = AcceptorState<Ring>.Empty;
     private PaxosRound<Ring>? _round;
@@ -40,7 +40,7 @@ internal sealed class RingLog
     /// <param name="cluster">The cluster it belongs to, or none if it was never admitted to one.</param>
     /// <param name="ballots">The source of its ballots.</param>
     /// <param name="options">Timing of rounds.</param>
-    public RingLog(NodeId self, ClusterId cluster, BallotSource ballots, RegisterOptions options)
+    public RingLog(NodeId self, ClusterId cluster, BallotSource ballots, PaxosOptions options)
     {
         _self = self;
         Cluster = cluster;

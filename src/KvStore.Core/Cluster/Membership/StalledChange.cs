@@ -1,3 +1,4 @@
+using KvStore.Core.Gossip;
 using KvStore.Core.Identity;
 using KvStore.Core.Placement;
 

@@ -2,9 +2,9 @@ namespace KvStore.Core.Paxos;
 
 /// <summary>
 /// The pauses of one proposer between lost rounds. Competing proposers make progress only if one pauses for a whole round of the
-/// other, so the pauses grow beyond <see cref="RegisterOptions.BackoffMax"/> when the lost rounds were slow. Not thread-safe.
+/// other, so the pauses grow beyond <see cref="PaxosOptions.BackoffMax"/> when the lost rounds were slow. Not thread-safe.
 /// </summary>
-internal sealed class RoundBackoff(RegisterOptions options)
+internal sealed class RoundBackoff(PaxosOptions options)
 {
     private const int MaxDoublings = 4;
 

@@ -5,14 +5,14 @@ using KvStore.Core.StrongCalls;
 namespace KvStore.Core.Strong;
 
 /// <summary>A get, put, delete or compare-and-set of a string.</summary>
-internal sealed class StrongCommand(BucketKey key, RegisterCommand command) : StrongFunction(key.Bucket, [key.Key])
+internal sealed class StrongCommand(BucketKey key, StrongOperation command) : StrongFunction(key.Bucket, [key.Key])
 {
-    public override bool IsRead => command is RegisterCommand.Get;
+    public override bool IsRead => command is StrongOperation.Get;
 
     public override bool MayStoreValue => command.NewData is not null;
 
     protected override ulong EarliestVersion =>
-        command is RegisterCommand.CompareAndSet { Expected: RegisterExpectation.HasVersion expected }
+        command is StrongOperation.CompareAndSet { Expected: StrongExpectation.HasVersion expected }
             ? unchecked(expected.Version + 1)
             : 1;
 
@@ -22,10 +22,10 @@ internal sealed class StrongCommand(BucketKey key, RegisterCommand command) : St
         var value = keys[0].Value;
         if (value.Members is not null) return Answer(new WrongType(new TypeMismatch(value.Type, value.Version, value.ExpiresAt)));
         var found = new VersionedData(value.Exists ? value.Bytes : default(ReadOnlyMemory<byte>?), value.Version);
-        if (command is RegisterCommand.CompareAndSet set && !set.Expected.Matches(found))
-            return Answer(new Decided(new RegisterOutcome.Mismatch(found)));
-        if (IsRead || (command is RegisterCommand.Delete && !value.Exists))
-            return Answer(new Decided(new RegisterOutcome.Done(found, found.Version)));
+        if (command is StrongOperation.CompareAndSet set && !set.Expected.Matches(found))
+            return Answer(new Decided(new StrongOutcome.Mismatch(found)));
+        if (IsRead || (command is StrongOperation.Delete && !value.Exists))
+            return Answer(new Decided(new StrongOutcome.Done(found, found.Version)));
         var version = Math.Max(value.Version, FloorOf(batch, value)) + 1;
         changes[0] = new StrongValue(version, command.NewData is not null, command.NewData ?? default, command.ExpiresAt);
         return Answer(Written(version));
@@ -34,13 +34,13 @@ internal sealed class StrongCommand(BucketKey key, RegisterCommand command) : St
     protected override LogAnswer AnswerOf(RecordedReply recorded) => Written(recorded.Version);
 
     private Decided Written(ulong version) =>
-        new(new RegisterOutcome.Done(new VersionedData(command.NewData, version), version));
+        new(new StrongOutcome.Done(new VersionedData(command.NewData, version), version));
 
     /// <summary>A mismatch is not recorded. Its senders do not repeat a write while an earlier attempt may still start.</summary>
     private static StrongDecision Answer(LogAnswer answer) => new(answer, Reply: default) { IsRecordable = false };
 
     /// <summary>The answer if the key is absent or holds a string.</summary>
-    public sealed record Decided(RegisterOutcome Outcome) : LogAnswer;
+    public sealed record Decided(StrongOutcome Outcome) : LogAnswer;
 
     /// <summary>The answer if the key holds another type.</summary>
     public sealed record WrongType(TypeMismatch Mismatch) : LogAnswer;

@@ -1,5 +1,6 @@
 using System.Numerics;
 using System.Runtime.InteropServices;
+using KvStore.Core.Calls;
 using KvStore.Core.Causality;
 using KvStore.Core.Health;
 using KvStore.Core.Identity;

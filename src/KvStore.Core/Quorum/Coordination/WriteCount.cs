@@ -1,4 +1,5 @@
 using System.Numerics;
+using KvStore.Core.Calls;
 using KvStore.Core.Identity;
 using KvStore.Core.Placement;
 

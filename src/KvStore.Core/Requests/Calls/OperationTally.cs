@@ -1,4 +1,4 @@
-namespace KvStore.Core.Coordination;
+namespace KvStore.Core.Calls;
 
 /// <summary>The counts of the replica responses behind a reply.</summary>
 /// <param name="Primaries">Responses from primaries; while a partition moves, the lower count of the old and the new set.</param>

@@ -60,13 +60,13 @@ internal static class VersionArguments
             if (!Expiry.TryReadAt(unit, given[units[0]], request.Name, now, out expiresAt, out var invalid))
                 return Problem.Wrong(invalid.Text);
         }
-        RegisterExpectation? expected = null;
+        StrongExpectation? expected = null;
         if (given.TryGetValue("VERSION", out var number))
         {
             if (!ArgumentParser.TryInteger(number, out var parsed) || parsed < 0)
                 return Problem.Wrong(
                     "VERSION must be the number from an earlier reply, or 0 for a key that was never written. Nothing was done.");
-            expected = new RegisterExpectation.HasVersion((ulong)parsed);
+            expected = new StrongExpectation.HasVersion((ulong)parsed);
         }
         return new VersionOptions(bucket)
         {

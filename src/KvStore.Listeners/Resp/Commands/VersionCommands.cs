@@ -1,6 +1,6 @@
 using System.Buffers.Text;
 using KvStore.Commands;
-using KvStore.Core.Coordination;
+using KvStore.Core.Calls;
 using KvStore.Core.StrongCalls;
 using KvStore.Listeners.Keys;
 
@@ -44,7 +44,7 @@ internal static class VersionCommands
             return RespArguments.Error(problem);
         if (!(await keys.Spaces.Versions.Read(key, options, request.Cancelled)).TryGet(out var found, out problem))
             return RespArguments.Error(problem);
-        return found.Version is { } version ? Register(found, version) : new RespReply.Map(
+        return found.Version is { } version ? StrongReply(found, version) : new RespReply.Map(
         [
             Entry("siblings", new RespReply.Array([.. found.Values.Select(value => new RespReply.Bulk(value))])),
             Entry("context", Token(found.Context)),
@@ -62,7 +62,7 @@ internal static class VersionCommands
         if (options is
             {
                 Bucket.IsStrong: true,
-                Expected: RegisterExpectation.HasVersion { Version: var expected },
+                Expected: StrongExpectation.HasVersion { Version: var expected },
                 ExpiresAt: 0,
                 Context.IsEmpty: true,
             })
@@ -70,7 +70,7 @@ internal static class VersionCommands
                 request with { Bucket = options.Bucket.Name, Arguments = OfVersion(request.Arguments[0], value, expected) });
         if (!(await keys.Spaces.Versions.Write(key, value, options, request.Cancelled)).TryGet(out var done, out problem))
             return RespArguments.Error(problem);
-        return done.Version is { } version ? Register(done, version) : new RespReply.Map(
+        return done.Version is { } version ? StrongReply(done, version) : new RespReply.Map(
         [
             Entry("context", Token(done.Context)),
             .. Tally(done.Tally),
@@ -86,7 +86,7 @@ internal static class VersionCommands
         return value is { } bytes ? [key, bytes, .. condition] : [key, .. condition];
     }
 
-    private static RespReply.Map Register(Versions found, ulong version) => new(
+    private static RespReply.Map StrongReply(Versions found, ulong version) => new(
     [
         Entry("value", found.Values is [var bytes] ? new RespReply.Bulk(bytes) : RespReply.Null),
         Entry("version", new RespReply.Integer((long)version)),

@@ -1,8 +1,8 @@
 using Akka.Actor;
 using KvStore.Node;
 using KvStore.Node.Actors;
+using KvStore.Node.Calls;
 using KvStore.Node.Clocks;
-using KvStore.Node.Coordination;
 using KvStore.Wire;
 
 namespace KvStore.Listeners.WebUi.History;

@@ -1,7 +1,7 @@
 using Akka.Event;
 using KvStore.Core.Clocks;
+using KvStore.Core.Gossip;
 using KvStore.Core.Identity;
-using KvStore.Core.Membership;
 using KvStore.Node.Links;
 using KvStore.Node.Membership;
 

@@ -1,7 +1,7 @@
 using System.Collections.Immutable;
+using KvStore.Core.Gossip;
 using KvStore.Core.Health;
 using KvStore.Core.Identity;
-using KvStore.Core.Membership;
 
 namespace KvStore.Node.Gossip;
 

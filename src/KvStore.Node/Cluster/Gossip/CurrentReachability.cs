@@ -1,8 +1,8 @@
 using System.Collections.Immutable;
+using KvStore.Core.Gossip;
 using KvStore.Core.Identity;
-using KvStore.Core.Membership;
 
-namespace KvStore.Node.Membership;
+namespace KvStore.Node.Gossip;
 
 /// <summary>
 /// This node's local view of which nodes are reachable. Only the gossip actor writes it; any thread may read it. The view is

@@ -42,7 +42,7 @@ internal static class LinkReplies
             ClientProtocol.CommandDone command =>
                 new ClientProtocol.CommandDone(command.Request, RequestResult.Unknown, CommandFailure.Unreachable, default),
             ClientProtocol.StrongKeyDone strong =>
-                strong with { Outcome = new RegisterOutcome.Unknown(RegisterFailure.NoMajority) },
+                strong with { Outcome = new StrongOutcome.Unknown(StrongFailure.NoMajority) },
             ClientProtocol.GetDone get => new ClientProtocol.Busy(get.Request),
             EntryReplies entries => entries with
             {

@@ -102,13 +102,13 @@ internal static class LinkTraffic
         ClientProtocol.Get get => new ClientProtocol.GetDone(get.Request, GetResult.QuorumImpossible, SiblingSet.Empty, default),
         ClientProtocol.RunCommand command => new ClientProtocol.CommandDone(
             command.Request, wasSent ? RequestResult.Unknown : RequestResult.NotDone, CommandFailure.Unreachable, default),
-        ClientProtocol.StrongKeyRequest register => new ClientProtocol.StrongKeyDone(register.Request, FailedOutcome(wasSent)),
+        ClientProtocol.StrongKeyRequest strong => new ClientProtocol.StrongKeyDone(strong.Request, FailedOutcome(wasSent)),
         LogProtocol.RelayedRequest relayed => Refuse(relayed.Request, node, refusal, wasSent),
         ReportProtocol.AskReport => new ReportProtocol.Reported(null),
         _ => null,
     };
 
-    private static RegisterOutcome FailedOutcome(bool wasSent) => wasSent
-        ? new RegisterOutcome.Unknown(RegisterFailure.NoMajority)
-        : new RegisterOutcome.NotDone(RegisterFailure.NoMajority);
+    private static StrongOutcome FailedOutcome(bool wasSent) => wasSent
+        ? new StrongOutcome.Unknown(StrongFailure.NoMajority)
+        : new StrongOutcome.NotDone(StrongFailure.NoMajority);
 }

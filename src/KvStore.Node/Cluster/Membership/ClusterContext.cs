@@ -1,4 +1,5 @@
 using Akka.Event;
+using KvStore.Core.Gossip;
 using KvStore.Core.Health;
 using KvStore.Core.Identity;
 using KvStore.Core.Membership;

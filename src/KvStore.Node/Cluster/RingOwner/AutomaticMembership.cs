@@ -1,5 +1,6 @@
 using Akka.Actor;
 using Akka.Event;
+using KvStore.Core.Gossip;
 using KvStore.Core.Identity;
 using KvStore.Core.Membership;
 using KvStore.Core.Placement;

@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using Akka.Actor;
+using KvStore.Core.Gossip;
 using KvStore.Core.Handoff;
 using KvStore.Core.Identity;
 using KvStore.Core.Membership;
@@ -90,7 +91,7 @@ internal sealed record RingOwnerContext(
     /// <summary>Returns the least time between two steps of a move, each of which briefly delays requests.</summary>
     public Func<TimeSpan> MoveStepInterval { get; init; } = () => TimeSpan.Zero;
 
-    public RegisterOptions Rounds { get; init; } = new();
+    public PaxosOptions Rounds { get; init; } = new();
 
     public MoveOptions Moves { get; init; } = new();
 

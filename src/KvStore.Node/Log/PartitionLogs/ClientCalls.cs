@@ -118,25 +118,25 @@ internal sealed class ClientCalls(RequestContext context, ILogExtension? extensi
     {
         if (result.Answer is StrongCommand.WrongType(var mismatch))
             return ClientProtocol.BadRequest.WrongType(request.Request, mismatch.Type) with { Mismatch = mismatch };
-        if (request is ClientProtocol.StrongKeyRequest) return RegisterReply(request, result);
+        if (request is ClientProtocol.StrongKeyRequest) return StrongReply(request, result);
         return new ClientProtocol.CommandDone(
             request.Request, result.Status, result.Failure, result.Answer is LogAnswer.Encoded(var reply) ? reply : default);
     }
 
-    private static ClientProtocol.StrongKeyDone RegisterReply(ClientProtocol.ILeaderRequest request, LogResult result)
+    private static ClientProtocol.StrongKeyDone StrongReply(ClientProtocol.ILeaderRequest request, LogResult result)
     {
         var reason = result.Failure switch
         {
-            CommandFailure.Contention => RegisterFailure.Contention,
-            CommandFailure.StaleRing => RegisterFailure.StaleRing,
-            CommandFailure.Forgotten => RegisterFailure.TooManyChangesSince,
-            _ => RegisterFailure.NoMajority,
+            CommandFailure.Contention => StrongFailure.Contention,
+            CommandFailure.StaleRing => StrongFailure.StaleRing,
+            CommandFailure.Forgotten => StrongFailure.TooManyChangesSince,
+            _ => StrongFailure.NoMajority,
         };
         return new ClientProtocol.StrongKeyDone(request.Request, result.Status switch
         {
             RequestResult.Done => ((StrongCommand.Decided)result.Answer!).Outcome,
-            RequestResult.NotDone => new RegisterOutcome.NotDone(reason),
-            RequestResult.Unknown => new RegisterOutcome.Unknown(reason),
+            RequestResult.NotDone => new StrongOutcome.NotDone(reason),
+            RequestResult.Unknown => new StrongOutcome.Unknown(reason),
             _ => throw new UnreachableException(),
         });
     }

@@ -65,8 +65,8 @@ internal static class LeaderReports
                     request.Key with { Key = Key.Create(key.Key) }, key.After.Exists, key.After.Version, request.Request);
             }
         }
-        else if (request is ClientProtocol.StrongKeyRequest { Command: not RegisterCommand.Get and var command }
-            && result.Answer is StrongCommand.Decided(RegisterOutcome.Done done))
+        else if (request is ClientProtocol.StrongKeyRequest { Command: not StrongOperation.Get and var command }
+            && result.Answer is StrongCommand.Decided(StrongOutcome.Done done))
         {
             announcements.Events.OnWritten(request.Key, isDelete: command.NewData is null, expires: command.ExpiresAt != 0);
             announcements.OnAcknowledged(request.Key, command.NewData is not null, done.Version, request.Request);

@@ -41,7 +41,7 @@ internal readonly record struct ReplyShortage(int Bytes, ReadOnlyMemory<byte> Pa
     /// <summary>Returns the reply to a read of a partition's log, or its refusal if its sender has no memory for it.</summary>
     public static IWireMessage Limit(ClientProtocol.IClientRequest read, IWireMessage reply, RequestMemory memory)
     {
-        if (reply is not ClientProtocol.StrongKeyDone { Outcome: RegisterOutcome.Done { Value.Data.Length: var bytes } })
+        if (reply is not ClientProtocol.StrongKeyDone { Outcome: StrongOutcome.Done { Value.Data.Length: var bytes } })
         {
             return read is ClientProtocol.RunCommand { ReplyLimit: 0 } && reply is ClientProtocol.CommandDone done
                 && !memory.AllowsUnreserved(done.Answer.Length) ? new ClientProtocol.Busy(read.Request) : reply;

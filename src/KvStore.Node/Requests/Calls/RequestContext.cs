@@ -11,7 +11,7 @@ using KvStore.Core.SizeLimits;
 using KvStore.Node.Actors;
 using KvStore.Node.Announcements;
 using KvStore.Node.Clocks;
-using KvStore.Node.Coordination;
+using KvStore.Node.Gossip;
 using KvStore.Node.Links;
 using KvStore.Node.Membership;
 using KvStore.Node.Memory;

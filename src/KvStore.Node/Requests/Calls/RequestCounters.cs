@@ -5,11 +5,10 @@ using KvStore.Core.Calls;
 using KvStore.Core.Identity;
 using KvStore.Core.Objects;
 using KvStore.Core.StrongCalls;
-using KvStore.Node.Calls;
 using KvStore.Node.Disk;
 using KvStore.Wire;
 
-namespace KvStore.Node.Coordination;
+namespace KvStore.Node.Calls;
 
 /// <summary>
 /// Counts the requests that a node has coordinated, and reports them by kind to the meter "KvStore.Requests". Thread-safe.
@@ -101,8 +100,8 @@ public sealed class RequestCounters
 
     internal void OnWritten(RequestResult result, TimeSpan took, int count = 1) => OnReplied("put", LabelOf(result), took, count);
 
-    internal void OnStrongCall(RequestResult result, RegisterOutcome? answer, TimeSpan took) =>
-        OnReplied("register", answer is RegisterOutcome.Mismatch ? "mismatch" : LabelOf(result), took);
+    internal void OnStrongCall(RequestResult result, StrongOutcome? answer, TimeSpan took) =>
+        OnReplied("register", answer is StrongOutcome.Mismatch ? "mismatch" : LabelOf(result), took);
 
     /// <summary>Records that a batch has replied to all its commands.</summary>
     internal void OnBatch(RequestResult result, TimeSpan took, int count = 1) => OnReplied("turn", LabelOf(result), took, count);

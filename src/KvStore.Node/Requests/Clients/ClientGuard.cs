@@ -1,7 +1,7 @@
 using KvStore.Core.Accounts;
 using KvStore.Core.Identity;
 using KvStore.Node.Accounts;
-using KvStore.Node.Coordination;
+using KvStore.Node.Calls;
 using KvStore.Wire;
 using static KvStore.Wire.ClientProtocol;
 
@@ -44,7 +44,7 @@ internal sealed class ClientGuard(Login login, Caller caller, AuditLog audit)
     {
         PutDone put => put with { Request = id },
         CommandDone command => command with { Request = id },
-        StrongKeyDone register => register with { Request = id },
+        StrongKeyDone strong => strong with { Request = id },
         Busy => new Busy(id),
         BadRequest bad => bad with { Request = id },
         _ => reply,

@@ -88,9 +88,9 @@ internal static class ClientRules
     private static string? RefusalOf(Login login, StrongKeyRequest strong)
     {
         var read = Access.ToKey(Role.Read, strong.Key).As("GET");
-        if (strong.Command is RegisterCommand.Get) return Need(login, read);
+        if (strong.Command is StrongOperation.Get) return Need(login, read);
         return Need(login, Access.ToKey(Role.Write, strong.Key).As(strong.Command.NewData is null ? "DEL" : "SET"))
-            ?? (strong.Command is RegisterCommand.CompareAndSet ? Need(login, read) : null);
+            ?? (strong.Command is StrongOperation.CompareAndSet ? Need(login, read) : null);
     }
 
     private static string? RefusalOf(Login login, RunCommand run, ref IWireMessage request)

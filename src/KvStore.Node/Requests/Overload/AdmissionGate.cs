@@ -1,7 +1,7 @@
 using Akka.Actor;
 using KvStore.Core.Health;
 using KvStore.Core.Overload;
-using KvStore.Node.Coordination;
+using KvStore.Node.Calls;
 using KvStore.Node.Settings;
 using KvStore.Transport.Loop;
 

@@ -1,5 +1,4 @@
 using Akka.Actor;
-using KvStore.Core.Calls;
 using KvStore.Core.Coordination;
 using KvStore.Core.Health;
 using KvStore.Core.Identity;
@@ -53,6 +52,6 @@ internal sealed class ExplainedRefusal(IActorRef client, RequestId id, string re
     }
 
     private static bool NeedsNoSpace(ClientProtocol.ILeaderRequest request) =>
-        request is ClientProtocol.Put { Value: null } or ClientProtocol.StrongKeyRequest { Command: RegisterCommand.Get }
+        request is ClientProtocol.Put { Value: null } or ClientProtocol.StrongKeyRequest { Command: StrongOperation.Get }
         || (request is ClientProtocol.RunCommand command && InternalBuckets.OnlyReads(command));
 }

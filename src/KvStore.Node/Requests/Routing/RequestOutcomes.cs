@@ -1,5 +1,4 @@
 using KvStore.Core.Calls;
-using KvStore.Core.Coordination;
 using KvStore.Core.Routing;
 using KvStore.Core.StrongCalls;
 using KvStore.Node.Calls;
@@ -63,13 +62,13 @@ internal static class RequestOutcomes
         _ => RequestOutcome.Rejected,
     };
 
-    private static RequestOutcome OfStrongKey(RegisterOutcome outcome) => outcome switch
+    private static RequestOutcome OfStrongKey(StrongOutcome outcome) => outcome switch
     {
-        RegisterOutcome.Unknown => RequestOutcome.Unconfirmed,
-        RegisterOutcome.NotDone { Reason: RegisterFailure.StaleRing } => RequestOutcome.StaleRing,
-        RegisterOutcome.NotDone { Reason: RegisterFailure.Contention } => RequestOutcome.Contention,
-        RegisterOutcome.NotDone { Reason: RegisterFailure.NoMajority } => RequestOutcome.NoQuorum,
-        RegisterOutcome.NotDone => RequestOutcome.Rejected,
+        StrongOutcome.Unknown => RequestOutcome.Unconfirmed,
+        StrongOutcome.NotDone { Reason: StrongFailure.StaleRing } => RequestOutcome.StaleRing,
+        StrongOutcome.NotDone { Reason: StrongFailure.Contention } => RequestOutcome.Contention,
+        StrongOutcome.NotDone { Reason: StrongFailure.NoMajority } => RequestOutcome.NoQuorum,
+        StrongOutcome.NotDone => RequestOutcome.Rejected,
         _ => RequestOutcome.Answered,
     };
 }

@@ -9,7 +9,6 @@ using KvStore.Core.StrongCalls;
 using KvStore.Node.Actors;
 using KvStore.Node.Addresses;
 using KvStore.Node.Calls;
-using KvStore.Node.Coordination;
 using KvStore.Node.Links;
 using KvStore.Wire;
 
@@ -55,7 +54,7 @@ internal sealed class RequestRouter(
         {
             // A strong key deduplicates a StrongKeyRequest write only against its latest changes, so a
             // delayed attempt could be applied a second time.
-            AllowsConcurrentAttempts = request is not ClientProtocol.StrongKeyRequest { Command: not RegisterCommand.Get },
+            AllowsConcurrentAttempts = request is not ClientProtocol.StrongKeyRequest { Command: not StrongOperation.Get },
             IsStrong = isStrong,
         };
         (_routes[partition.Value] ??= new PartitionRoute()).OnCall(call, view, _effects);

@@ -1,6 +1,5 @@
 using KvStore.Core.Calls;
 using KvStore.Core.Coordination;
-using KvStore.Core.Routing;
 using KvStore.Core.StrongCalls;
 using KvStore.Wire;
 
@@ -21,9 +20,9 @@ internal static class RoutedReplies
     {
         ClientProtocol.PutDone { Result: RequestResult.NotDone } put => put with { Result = RequestResult.Unknown },
         ClientProtocol.CommandDone { Result: RequestResult.NotDone } command => command with { Result = RequestResult.Unknown },
-        _ when request is ClientProtocol.StrongKeyRequest { Command: RegisterCommand.Get } => reply,
-        ClientProtocol.StrongKeyDone { Outcome: RegisterOutcome.NotDone notDone } register =>
-            register with { Outcome = new RegisterOutcome.Unknown(notDone.Reason) },
+        _ when request is ClientProtocol.StrongKeyRequest { Command: StrongOperation.Get } => reply,
+        ClientProtocol.StrongKeyDone { Outcome: StrongOutcome.NotDone notDone } strong =>
+            strong with { Outcome = new StrongOutcome.Unknown(notDone.Reason) },
         ClientProtocol.Busy or ClientProtocol.BadRequest => NoQuorum(request, RequestResult.Unknown),
         _ => reply,
     };
@@ -38,7 +37,7 @@ internal static class RoutedReplies
         _ => new ClientProtocol.StrongKeyDone(
             request.Request,
             result == RequestResult.Unknown
-                ? new RegisterOutcome.Unknown(RegisterFailure.NoMajority)
-                : new RegisterOutcome.NotDone(RegisterFailure.NoMajority)),
+                ? new StrongOutcome.Unknown(StrongFailure.NoMajority)
+                : new StrongOutcome.NotDone(StrongFailure.NoMajority)),
     };
 }

@@ -37,7 +37,7 @@ internal static class SiteIsolation
     public static string? RefusalOf(RequestContext context, ClientProtocol.ILeaderRequest request)
     {
         if (!IsLasting(context)) return null;
-        var onlyReads = request is ClientProtocol.StrongKeyRequest { Command: RegisterCommand.Get }
+        var onlyReads = request is ClientProtocol.StrongKeyRequest { Command: StrongOperation.Get }
             || (request is ClientProtocol.RunCommand command && InternalBuckets.OnlyReads(command));
         return onlyReads ? null : RefusalOf(context);
     }

@@ -65,7 +65,7 @@ internal sealed class RequestValidator(RequestContext context, RequestCapacity s
 
     private RequestTarget? ValidateStrongKey(in RequestEnvelope envelope, ClientProtocol.StrongKeyRequest request)
     {
-        if (request.Key.Bucket.IsReserved && request.Command is not RegisterCommand.Get)
+        if (request.Key.Bucket.IsReserved && request.Command is not StrongOperation.Get)
             return Refused(envelope, InternalBuckets.Refusal(request.Key.Bucket));
         var target = FindTarget(envelope, expectsStrong: true, asked: null);
         if (target is null) return null;

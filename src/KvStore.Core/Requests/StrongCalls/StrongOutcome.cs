@@ -1,27 +1,27 @@
 namespace KvStore.Core.StrongCalls;
 
-/// <summary>The reply to a <see cref="RegisterCommand"/>, as the client protocol carries it.</summary>
-internal abstract record RegisterOutcome
+/// <summary>The reply to a <see cref="StrongOperation"/>, as the client protocol carries it.</summary>
+internal abstract record StrongOutcome
 {
-    private RegisterOutcome()
+    private StrongOutcome()
     {
     }
 
     /// <summary>Done: a read, or a change that took effect once. <paramref name="Value"/> is the value right after it.</summary>
-    public sealed record Done(VersionedData Value, ulong Version) : RegisterOutcome;
+    public sealed record Done(VersionedData Value, ulong Version) : StrongOutcome;
 
     /// <summary>A compare-and-set found something else; nothing was changed. <paramref name="Value"/> is what it found.</summary>
-    public sealed record Mismatch(VersionedData Value) : RegisterOutcome;
+    public sealed record Mismatch(VersionedData Value) : StrongOutcome;
 
     /// <summary>Definitely not done: no primary was asked to accept the new value.</summary>
-    public sealed record NotDone(RegisterFailure Reason) : RegisterOutcome;
+    public sealed record NotDone(StrongFailure Reason) : StrongOutcome;
 
     /// <summary>It may have taken effect, now or later; the same request id may be tried again safely.</summary>
-    public sealed record Unknown(RegisterFailure Reason) : RegisterOutcome;
+    public sealed record Unknown(StrongFailure Reason) : StrongOutcome;
 }
 
 /// <summary>Why an operation on a strong key has no result.</summary>
-internal enum RegisterFailure
+internal enum StrongFailure
 {
     /// <summary>No majority answered before the deadline.</summary>
     NoMajority = 1,

@@ -4,7 +4,7 @@ using KvStore.Core.StrongCalls;
 namespace KvStore.Wire.Formats;
 
 /// <summary>The requests on strong keys and their replies: numbers 53 and 54.</summary>
-internal static class RegisterFormats
+internal static class StrongKeyFormats
 {
     public static readonly MessageFormat[] All =
     [
@@ -42,21 +42,21 @@ internal static class RegisterFormats
             static (ref WireReader reader) => new(reader.Request(), ReadOutcome(ref reader))),
     ];
 
-    private static void Write(WireWriter writer, RegisterCommand command)
+    private static void Write(WireWriter writer, StrongOperation command)
     {
         switch (command)
         {
-            case RegisterCommand.Get:
+            case StrongOperation.Get:
                 writer.Byte((byte)CommandKind.Get);
                 break;
-            case RegisterCommand.Put put:
+            case StrongOperation.Put put:
                 writer.Byte((byte)CommandKind.Put);
                 writer.Bytes(put.Data.Span);
                 break;
-            case RegisterCommand.Delete:
+            case StrongOperation.Delete:
                 writer.Byte((byte)CommandKind.Delete);
                 break;
-            case RegisterCommand.CompareAndSet set:
+            case StrongOperation.CompareAndSet set:
                 writer.Byte((byte)CommandKind.CompareAndSet);
                 Write(writer, set.Expected);
                 writer.Data(set.Data);
@@ -66,71 +66,71 @@ internal static class RegisterFormats
         }
     }
 
-    private static RegisterCommand ReadCommand(ref WireReader reader) => reader.Choice<CommandKind>() switch
+    private static StrongOperation ReadCommand(ref WireReader reader) => reader.Choice<CommandKind>() switch
     {
-        CommandKind.Get => new RegisterCommand.Get(),
-        CommandKind.Put => new RegisterCommand.Put(reader.Bytes(WireLimits.MaxValue)),
-        CommandKind.Delete => new RegisterCommand.Delete(),
-        CommandKind.CompareAndSet => new RegisterCommand.CompareAndSet(ReadExpectation(ref reader), reader.Data()),
+        CommandKind.Get => new StrongOperation.Get(),
+        CommandKind.Put => new StrongOperation.Put(reader.Bytes(WireLimits.MaxValue)),
+        CommandKind.Delete => new StrongOperation.Delete(),
+        CommandKind.CompareAndSet => new StrongOperation.CompareAndSet(ReadExpectation(ref reader), reader.Data()),
         _ => throw new UnreachableException(),
     };
 
-    private static void Write(WireWriter writer, RegisterExpectation expected)
+    private static void Write(WireWriter writer, StrongExpectation expected)
     {
         switch (expected)
         {
-            case RegisterExpectation.IsAbsent:
+            case StrongExpectation.IsAbsent:
                 writer.Byte((byte)ExpectationKind.IsAbsent);
                 break;
-            case RegisterExpectation.HasVersion version:
+            case StrongExpectation.HasVersion version:
                 writer.Byte((byte)ExpectationKind.HasVersion);
                 writer.Number(version.Version);
                 break;
-            case RegisterExpectation.HasData data:
+            case StrongExpectation.HasData data:
                 writer.Byte((byte)ExpectationKind.HasData);
                 writer.Bytes(data.Data.Span);
                 break;
         }
     }
 
-    private static RegisterExpectation ReadExpectation(ref WireReader reader) => reader.Choice<ExpectationKind>() switch
+    private static StrongExpectation ReadExpectation(ref WireReader reader) => reader.Choice<ExpectationKind>() switch
     {
-        ExpectationKind.IsAbsent => new RegisterExpectation.IsAbsent(),
-        ExpectationKind.HasVersion => new RegisterExpectation.HasVersion(reader.Number()),
-        ExpectationKind.HasData => new RegisterExpectation.HasData(reader.Bytes(WireLimits.MaxValue)),
+        ExpectationKind.IsAbsent => new StrongExpectation.IsAbsent(),
+        ExpectationKind.HasVersion => new StrongExpectation.HasVersion(reader.Number()),
+        ExpectationKind.HasData => new StrongExpectation.HasData(reader.Bytes(WireLimits.MaxValue)),
         _ => throw new UnreachableException(),
     };
 
-    private static void Write(WireWriter writer, RegisterOutcome outcome)
+    private static void Write(WireWriter writer, StrongOutcome outcome)
     {
         switch (outcome)
         {
-            case RegisterOutcome.Done done:
+            case StrongOutcome.Done done:
                 writer.Byte((byte)OutcomeKind.Done);
                 writer.Versioned(done.Value);
                 writer.Number(done.Version);
                 break;
-            case RegisterOutcome.Mismatch mismatch:
+            case StrongOutcome.Mismatch mismatch:
                 writer.Byte((byte)OutcomeKind.Mismatch);
                 writer.Versioned(mismatch.Value);
                 break;
-            case RegisterOutcome.NotDone notDone:
+            case StrongOutcome.NotDone notDone:
                 writer.Byte((byte)OutcomeKind.NotDone);
                 writer.Byte((byte)notDone.Reason);
                 break;
-            case RegisterOutcome.Unknown unknown:
+            case StrongOutcome.Unknown unknown:
                 writer.Byte((byte)OutcomeKind.Unknown);
                 writer.Byte((byte)unknown.Reason);
                 break;
         }
     }
 
-    private static RegisterOutcome ReadOutcome(ref WireReader reader) => reader.Choice<OutcomeKind>() switch
+    private static StrongOutcome ReadOutcome(ref WireReader reader) => reader.Choice<OutcomeKind>() switch
     {
-        OutcomeKind.Done => new RegisterOutcome.Done(reader.Versioned(), reader.Number()),
-        OutcomeKind.Mismatch => new RegisterOutcome.Mismatch(reader.Versioned()),
-        OutcomeKind.NotDone => new RegisterOutcome.NotDone(ReadFailure(ref reader)),
-        OutcomeKind.Unknown => new RegisterOutcome.Unknown(ReadFailure(ref reader)),
+        OutcomeKind.Done => new StrongOutcome.Done(reader.Versioned(), reader.Number()),
+        OutcomeKind.Mismatch => new StrongOutcome.Mismatch(reader.Versioned()),
+        OutcomeKind.NotDone => new StrongOutcome.NotDone(ReadFailure(ref reader)),
+        OutcomeKind.Unknown => new StrongOutcome.Unknown(ReadFailure(ref reader)),
         _ => throw new UnreachableException(),
     };
 
@@ -149,8 +149,8 @@ internal static class RegisterFormats
         return value;
     }
 
-    private static RegisterFailure ReadFailure(ref WireReader reader) =>
-        reader.Choice<RegisterFailure>();
+    private static StrongFailure ReadFailure(ref WireReader reader) =>
+        reader.Choice<StrongFailure>();
 
     private enum CommandKind : byte
     {

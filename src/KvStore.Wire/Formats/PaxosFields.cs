@@ -7,7 +7,7 @@ using KvStore.Core.StrongCalls;
 namespace KvStore.Wire.Formats;
 
 /// <summary>Encodes ballots, acceptor replies and the values of strong keys. Kind numbers are never reused.</summary>
-internal static class RegisterFields
+internal static class PaxosFields
 {
     public static void Ballot(this WireWriter writer, Ballot ballot)
     {

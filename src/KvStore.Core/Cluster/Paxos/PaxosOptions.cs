@@ -1,7 +1,7 @@
 namespace KvStore.Core.Paxos;
 
 /// <summary>The timing of the rounds of the ring log.</summary>
-internal sealed record RegisterOptions
+internal sealed record PaxosOptions
 {
     /// <summary>The time after which a round resends its message to the acceptors that have not voted.</summary>
     public TimeSpan RoundTimeout { get; init; } = TimeSpan.FromMilliseconds(500);
