@@ -44,13 +44,11 @@ internal static class DataKeys
     private const byte StateArea = 0x10;
     private const byte PageArea = 0x12;
     private const byte StagingArea = 0x13;
-    private const byte FloorArea = 0x16;
     private const byte DueArea = 0x17;
     private const byte NameArea = 0x18;
     private const byte NameMarkArea = 0x19;
     private const byte TotalArea = 0x1B;
     private const byte StateCountsArea = 0x1C;
-    private const byte RegisterCountsArea = 0x1D;
     private const byte DueMarkArea = 0x1E;
     private const int PartitionHeader = 4;
     private const int HintHeader = 2 + NodeId.Size + sizeof(ushort);
@@ -189,9 +187,6 @@ internal static class DataKeys
     /// </summary>
     public static byte[] StateCounts(PartitionId partition) => InPartition(partition, StateCountsArea);
 
-    /// <summary>The counts of a partition's registers, under the same rule.</summary>
-    public static byte[] RegisterCounts(PartitionId partition) => InPartition(partition, RegisterCountsArea);
-
     /// <summary>The <see cref="Core.Counting.CountRecord"/> of a bucket's states.</summary>
     public static byte[] Total(PartitionId partition, BucketName bucket) => BucketStart(partition, TotalArea, bucket, 0);
 
@@ -232,19 +227,6 @@ internal static class DataKeys
 
     public static int StateSize(BucketKey name) => PartitionHeader + NameSize(name);
 
-    /// <summary>All registers of one partition, in the order of their names.</summary>
-    public static byte[] Registers(PartitionId partition) => InPartition(partition, RegisterArea);
-
-    /// <summary>An acceptor's state of one strong key.</summary>
-    public static byte[] Register(PartitionId partition, BucketKey name) => Under(partition, RegisterArea, name);
-
-    /// <summary>The range of all registers of one partition.</summary>
-    public static (byte[] Begin, byte[] End) RegistersOf(PartitionId partition) =>
-        (Registers(partition), InPartition(partition, RegisterArea + 1));
-
-    /// <summary>The record that summarizes a partition's removed registers.</summary>
-    public static byte[] Floor(PartitionId partition) => InPartition(partition, FloorArea);
-
     /// <summary>Returns the partition of a key that belongs to one.</summary>
     public static PartitionId PartitionOf(ReadOnlySpan<byte> key) => new(BinaryPrimitives.ReadUInt16BigEndian(key[1..]));
 
@@ -266,10 +248,6 @@ internal static class DataKeys
     /// <summary>The range of one bucket's states in a partition.</summary>
     public static (byte[] Begin, byte[] End) StatesOf(PartitionId partition, BucketName bucket) =>
         (BucketStart(partition, StateArea, bucket, 0), BucketStart(partition, StateArea, bucket, 1));
-
-    /// <summary>The range of one bucket's registers in a partition.</summary>
-    public static (byte[] Begin, byte[] End) RegistersOf(PartitionId partition, BucketName bucket) =>
-        (BucketStart(partition, RegisterArea, bucket, 0), BucketStart(partition, RegisterArea, bucket, 1));
 
     /// <summary>The ranges of a partition's states outside the given buckets, which must be sorted.</summary>
     public static IEnumerable<(byte[] Begin, byte[] End)> StatesOfOthers(
@@ -384,16 +362,9 @@ internal static class DataKeys
     /// <summary>The states of one bucket in a partition, in the order of their keys.</summary>
     public static byte[] States(PartitionId partition, BucketName bucket) => BucketStart(partition, StateArea, bucket, 0);
 
-    /// <summary>The registers of one bucket in a partition, in the order of their keys.</summary>
-    public static byte[] Registers(PartitionId partition, BucketName bucket) => BucketStart(partition, RegisterArea, bucket, 0);
-
     /// <summary>Parses a <see cref="State"/> key, copying the name. Returns false for any other key.</summary>
     public static bool TryReadState(ReadOnlySpan<byte> key, out PartitionId partition, out BucketKey name) =>
         TryReadUnder(StateArea, key, out partition, out name);
-
-    /// <summary>Parses a <see cref="Register"/> key, copying the name. Returns false for any other key.</summary>
-    public static bool TryReadRegister(ReadOnlySpan<byte> key, out PartitionId partition, out BucketKey name) =>
-        TryReadUnder(RegisterArea, key, out partition, out name);
 
     internal static bool TryReadUnder(byte area, ReadOnlySpan<byte> key, out PartitionId partition, out BucketKey name)
     {
@@ -405,14 +376,6 @@ internal static class DataKeys
             return false;
         partition = new PartitionId(number);
         return true;
-    }
-
-    /// <summary>Copies the name from a <see cref="Register"/> key. Returns false for any other key.</summary>
-    public static bool TryReadRegister(ReadOnlySpan<byte> key, out BucketKey name)
-    {
-        name = default;
-        return key.Length > PartitionHeader && key[0] == PartitionSpace && key[3] == RegisterArea
-            && TryReadName(key[PartitionHeader..], out name);
     }
 
     internal static IEnumerable<(byte[] Begin, byte[] End)> OfOthers(

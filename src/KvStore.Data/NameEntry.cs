@@ -5,7 +5,7 @@ namespace KvStore.Data;
 
 /// <summary>
 /// The value of an entry in the name index: what a listing needs to know of the key's state, so that it need not read it. It
-/// depends only on the state, so each write can tell whether the entry changes. Values are written from cluster version 6.
+/// depends only on the state, so each write can tell whether the entry changes.
 /// </summary>
 /// <param name="Kind">Whether the entry decides if the key is listed.</param>
 /// <param name="Type">The type of a live key.</param>
@@ -27,7 +27,7 @@ internal readonly record struct NameEntry(NameEntry.Liveness Kind, ObjectType Ty
 
     /// <summary>
     /// The value of <see cref="DataKeys.NameIndexMark"/> if the entries have values and the <see cref="LeafIndex"/> is complete
-    /// too. Before cluster version 6, the mark is empty.
+    /// too. Old data has an empty mark.
     /// </summary>
     public static ReadOnlyMemory<byte> IndexMark { get; } = new byte[] { 2 };
 

@@ -8,7 +8,7 @@ using KvStore.Storage;
 namespace KvStore.Data;
 
 /// <summary>
-/// A hash tree that is valid after a crash, from cluster version 6. It consists of a checkpoint at <see cref="DataKeys.Tree"/>, a
+/// A hash tree that is valid after a crash. It consists of a checkpoint at <see cref="DataKeys.Tree"/>, a
 /// record for each later change, and a mark. Each checkpoint has a number, and its changes overwrite those of the previous one,
 /// so they need no deletion.
 /// <para>Invariant: while the mark exists, the checkpoint and the changes with its number add up to the stored states.</para>

@@ -121,13 +121,13 @@ public sealed class StoredContentsSpec : IDisposable
         Assert.Empty(BackupVerification.Run(folder, folder.Names()).Damaged);
 
         var backup = folder.Read();
-        Assert.Equal(ClusterVersion.V4, backup.Ring.Level);
+        Assert.Equal(4, backup.Ring.Level);
         Assert.Equal(["former", "root", "shop"], backup.Ring.Accounts.Accounts.Select(account => account.Name));
         Assert.Empty(ThirdKinds.Except(KindsOf(folder, backup)));
     }
 
     [Theory]
-    [InlineData("0.4.0", ClusterVersion.V5)]
+    [InlineData("0.4.0", 5)]
     [InlineData("0.5.0", ClusterVersion.V6)]
     public void A_backup_with_sites_is_intact_and_has_every_kind_of_data_and_the_rules_and_limits(string release, int version)
     {

@@ -66,7 +66,7 @@ public sealed class DataKeysSpec
         byte[][] OfPartition(int number) =>
         [
             DataKeys.Meta(new(number)), DataKeys.Tree(new(number)), DataKeys.State(new(number), name),
-            DataKeys.Register(new(number), name),
+            DataKeys.StagingMark(new(number), name),
         ];
         var inside = DataKeys.Meta(new PartitionId(5))[..^1];
         Assert.All(OfPartition(5), key => Assert.True(key.AsSpan().StartsWith(inside)));
@@ -84,7 +84,7 @@ public sealed class DataKeysSpec
     public void A_key_of_another_area_is_neither_a_state_nor_a_hint()
     {
         Assert.False(DataKeys.TryReadState(DataKeys.Meta(new(1)), out _, out _));
-        Assert.False(DataKeys.TryReadState(DataKeys.Register(new(1), new(BucketName.Default, Key.Of("k"))), out _, out _));
+        Assert.False(DataKeys.TryReadState(DataKeys.Page(new(1), new(BucketName.Default, Key.Of("k")), 1), out _, out _));
         Assert.False(DataKeys.TryReadHint(DataKeys.PeerStart(Primary), out _));
         var hint = DataKeys.Hint(new HintId(Primary, new(1), new(BucketName.Default, Key.Of("k"))));
         Assert.False(DataKeys.TryReadHint(hint.AsSpan(0, DataKeys.Hints().Length + NodeId.Size), out _));

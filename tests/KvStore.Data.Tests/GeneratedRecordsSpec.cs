@@ -42,9 +42,9 @@ public sealed class GeneratedRecordsSpec
 
     [Fact]
     public void Any_bytes_are_a_key_of_the_engine_or_none() => AreRead(
-        bytes => DataKeys.TryReadState(bytes, out _, out _) | DataKeys.TryReadRegister(bytes, out _, out _)
+        bytes => DataKeys.TryReadState(bytes, out _, out _) | DataKeys.TryReadStagingMark(bytes, out _)
             | DataKeys.TryReadHint(bytes, out _) | DataKeys.TryReadPeer(bytes, out _),
-        DataKeys.State(new PartitionId(17), Name), DataKeys.Register(new PartitionId(17), Name),
+        DataKeys.State(new PartitionId(17), Name), DataKeys.StagingMark(new PartitionId(17), Name),
         DataKeys.PeerStart(new NodeId(1, 2)), DataKeys.Hint(new HintId(new NodeId(1, 2), new PartitionId(17), Name)));
 
     private static void AreRead(Func<byte[], bool> read, params byte[][] valid) => ParserFuzzer.Run(valid, read, BytesPerByte);

@@ -54,16 +54,16 @@ public sealed class StaticRingSpec
     }
 
     [Theory]
-    [InlineData(ClusterVersion.First)]
-    [InlineData(ClusterVersion.Commands)]
-    [InlineData(ClusterVersion.Objects)]
-    [InlineData(ClusterVersion.V4)]
-    [InlineData(ClusterVersion.V5)]
+    [InlineData(1)]
+    [InlineData(2)]
+    [InlineData(3)]
+    [InlineData(4)]
+    [InlineData(5)]
     public void A_cluster_founded_at_a_lower_cluster_version_keeps_its_first_ring_when_its_nodes_are_upgraded(int version)
     {
         var (settings, startup) = (Settings(Members), new NodeStartup(NodeId.None));
         var founded = StaticRing.Of(settings, startup with { Highest = version }, ClusterId.None);
-        Assert.Equal(version, founded.Level);
+        Assert.Equal(ClusterVersion.Lowest, founded.Level);
         Assert.NotEqual(StaticRing.Of(settings).Cluster, founded.Cluster);
         Assert.True(StaticRing.Of(settings, startup, founded.Cluster).IsSameAs(founded));
     }

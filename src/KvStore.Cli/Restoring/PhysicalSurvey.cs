@@ -29,7 +29,7 @@ internal sealed record PhysicalSurvey(
     public static async Task<PhysicalSurvey> Run(
         BackupFolder folder, ChosenCut cut, ReplayOptions? scratch, CancellationToken cancelled)
     {
-        if (cut.Stamp == 0) throw Unusable("its copies are of different moments, as before cluster version 5");
+        if (cut.Stamp == 0) throw Unusable("its copies are of different moments");
         var disks = await Task.WhenAll(
             cut.Plan.Nodes.Select(node => Task.Run(() => Read(folder, node, cut.Stamp, scratch, cancelled), cancelled)));
         var damage = string.Concat(

@@ -92,7 +92,7 @@ internal sealed class TargetCluster : IDisposable
             reply.GetProperty("marker").GetBytesFromBase64(), reply.Is("unused"), reply.Text("restored_from"));
     }
 
-    /// <summary>Whether a bucket, which must exist, has a key other than a journal's marker. From cluster version 5.</summary>
+    /// <summary>Whether a bucket, which must exist, has a key other than a journal's marker.</summary>
     public async Task<bool> HasKeys(BucketName bucket, CancellationToken cancelled) =>
         (await Occupation("bucket", bucket.Value, cancelled)).Is("occupied");
 

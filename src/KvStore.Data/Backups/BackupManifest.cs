@@ -23,7 +23,7 @@ internal sealed record BackupManifest(
     /// <summary>The format that this release writes, and the highest that it reads.</summary>
     public const int Format = 1;
 
-    /// <summary>The moment to which the copies' logs lead. Null below cluster version 5.</summary>
+    /// <summary>The moment to which the copies' logs lead. Null in an old backup.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public Moment? Cut { get; init; }
 

@@ -24,7 +24,7 @@ internal sealed class CutMarks(LsmStore store) : ILogMarker
     private long _due;
     private long _logged;
 
-    /// <summary>Whether the node stamps its messages and writes, which it does from cluster version 5.</summary>
+    /// <summary>Whether the node stamps its messages and writes, which it does once it has a ring.</summary>
     public bool HasBegun => _hasBegun;
 
     /// <summary>Gives marks their time instead of the stamps' clock, in milliseconds since 1970.</summary>

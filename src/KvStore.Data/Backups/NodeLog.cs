@@ -37,13 +37,13 @@ internal sealed class NodeLog(DataSet data, Func<Ring> ring, TimeProvider time)
     public static bool IsName(string name) =>
         name.Length is > 0 and <= MaxNameLength && name.All(letter => char.IsAsciiLetterOrDigit(letter) || letter == '-');
 
-    /// <summary>Returns a stamp at or above those of all writes so far, or 0 below cluster version 5. Does not block.</summary>
+    /// <summary>Returns a stamp at or above those of all writes so far, or 0 if the node has no ring. Does not block.</summary>
     public CutMark Position() => data.Marks.Read();
 
     public LogSeal Seal(long stamp)
     {
         if (!data.Marks.HasBegun)
-            throw new BackupException("A seal needs cluster version 5. Nothing was changed. Upgrade all nodes.");
+            throw new BackupException("This node has no ring yet. Nothing was changed. Wait until it is ready.");
         if (stamp < 0 || stamp > Math.Max(CutMarks.MicrosecondsOf(DateTimeOffset.MaxValue), data.Marks.Stamp()))
             throw new BackupException($"{stamp} is not a stamp. Nothing was changed. Use the highest position of the nodes.");
         data.Marks.Adopt(stamp + 1);

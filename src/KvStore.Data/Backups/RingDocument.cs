@@ -15,11 +15,11 @@ internal sealed record RingDocument(
     NodeId[] NextOwners, MovePhase[] Phases, NodeId[] Removed, RingDocument.Bucket[] Buckets,
     RingDocument.Dropped[] DroppedBuckets)
 {
-    /// <summary>While registers are being migrated, the epoch in which they were frozen.</summary>
+    /// <summary>Only in an old backup: the epoch in which its unfinished migration began.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public RingEpoch? MigratingSince { get; init; }
 
-    /// <summary>From cluster version 5, the epoch in which the logs began, unless the cluster always had them.</summary>
+    /// <summary>The epoch in which the logs began, unless the cluster always had them.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public RingEpoch? LogsSince { get; init; }
 
@@ -35,11 +35,11 @@ internal sealed record RingDocument(
         ring.Cluster, ring.Epoch, ring.Level, ring.Replicas,
         [.. ring.Members.Select(member => new Member(member.Id, member.Address, member.Rack, member.Weight, member.Status))],
         [.. ring.Owners], [.. ring.NextOwners], [.. ring.Phases], [.. ring.Removed],
-        [.. ring.Buckets.Definitions.Select(bucket => Bucket.From(bucket, ring.Level))],
+        [.. ring.Buckets.Definitions.Select(Bucket.From)],
         [.. ring.Buckets.Dropped.Select(bucket => new Dropped(bucket.Name, bucket.CreatedAt, bucket.DroppedAt))])
     {
         MigratingSince = ring.StrongEpochs.Migration.IsNone ? null : ring.StrongEpochs.Migration,
-        LogsSince = ring.Level >= ClusterVersion.V5 && ring.LogsSince != RingEpoch.None ? ring.LogsSince : null,
+        LogsSince = ring.LogsSince != RingEpoch.None ? ring.LogsSince : null,
         Access = ring.Accounts.IsEmpty ? null : AccountsDocument.Of(ring.Accounts),
         Sites = ring.HasSites ? [.. ring.Sites] : null,
     };
@@ -80,12 +80,12 @@ internal sealed record RingDocument(
         public EvictionOrder EvictBy { get; init; }
 
         /// <summary>
-        /// Written from cluster version 6. If it is missing there, the kv of release 0.4.0 has dropped it, and it counts as on.
+        /// Missing if an older kv wrote the manifest. It then counts as on, unless the cluster was too old to have it.
         /// </summary>
         [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
         public bool? SplitBrainProtection { get; init; }
 
-        public static Bucket From(BucketDefinition bucket, int clusterVersion) => new(
+        public static Bucket From(BucketDefinition bucket) => new(
             bucket.Name, bucket.CreatedAt, bucket.Policy, bucket.Placement, bucket.Quorum.N, bucket.Quorum.R, bucket.Quorum.W,
             bucket.Quorum.PR, bucket.Quorum.PW, bucket.Quorum.DW, bucket.Quorum.Sloppy,
             (long?)bucket.DefaultTtl?.TotalMilliseconds)
@@ -93,7 +93,7 @@ internal sealed record RingDocument(
             MaxBytes = bucket.MaxBytes,
             WhenFull = bucket.WhenFull,
             EvictBy = bucket.EvictBy,
-            SplitBrainProtection = clusterVersion >= ClusterVersion.V6 ? bucket.SplitBrainProtection : null,
+            SplitBrainProtection = bucket.SplitBrainProtection,
         };
 
         public BucketDefinition ToDefinition(int clusterVersion) =>
@@ -105,7 +105,7 @@ internal sealed record RingDocument(
                 MaxBytes = MaxBytes,
                 WhenFull = WhenFull,
                 EvictBy = EvictBy,
-                SplitBrainProtection = clusterVersion >= ClusterVersion.V6 && SplitBrainProtection != false,
+                SplitBrainProtection = SplitBrainProtection ?? ClusterVersion.IsServed(clusterVersion),
             };
     }
 }

@@ -12,24 +12,6 @@ internal static class ClusterVersion
     public const int First = 1;
 
     /// <summary>
-    /// Commands run on the nodes that store their keys, which also cache the replies. Buckets have a key placement.
-    /// </summary>
-    public const int Commands = 2;
-
-    /// <summary>Keys can hold hashes, lists, sets, sorted sets and convergent counters. There are 16 databases.</summary>
-    public const int Objects = 3;
-
-    /// <summary>
-    /// Release 0.3.0. Every message and stored format that release 0.2.0 cannot read requires this cluster version.
-    /// </summary>
-    public const int V4 = 4;
-
-    /// <summary>
-    /// Release 0.4.0. Every message and stored format that release 0.3.0 cannot read requires this cluster version.
-    /// </summary>
-    public const int V5 = 5;
-
-    /// <summary>
     /// Release 0.5.0. Every message and stored format that release 0.4.0 cannot read requires this cluster version.
     /// </summary>
     public const int V6 = 6;

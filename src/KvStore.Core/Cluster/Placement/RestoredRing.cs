@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
 using KvStore.Core.Binary;
 using KvStore.Core.Identity;
+using KvStore.Core.RollingUpgrade;
 
 namespace KvStore.Core.Placement;
 
@@ -37,7 +38,7 @@ internal static class RestoredRing
             (member, index) => member with { Address = addresses.GetValueOrDefault(member.Id) ?? Unreachable(index) });
 
         // Version 7 would turn the protection on too, but a member without a copy keeps the version from rising.
-        var buckets = saved.Level < ClusterVersion.V7 ? skipped.Buckets.WithProtection() : skipped.Buckets;
+        var buckets = Version7.BucketsAt(ClusterVersion.Highest, saved);
         return new Ring(
             cluster, epoch, saved.Replicas, [.. members], saved.Owners, saved.NextOwners, saved.Phases, saved.Removed, buckets)
         {

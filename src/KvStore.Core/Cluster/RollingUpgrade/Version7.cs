@@ -43,6 +43,9 @@ internal static class Version7
     /// <summary>Whether a table stays hidden until its restore has finished.</summary>
     public static bool HidesUnfinishedTables(int level) => IsReached(level);
 
+    /// <summary>Whether a bucket without split-brain protection is one for which a user has turned it off.</summary>
+    public static bool RecordsDeclinedProtection(int level) => IsReached(level);
+
     /// <summary>
     /// Whether a running peer is certain to have a ring that this release serves, given the highest version that it announces.
     /// Release 0.5.0 also runs with older rings.

@@ -3,6 +3,7 @@ using KvStore.Core.Buckets;
 using KvStore.Core.Coordination;
 using KvStore.Core.Identity;
 using KvStore.Core.Placement;
+using KvStore.Core.RollingUpgrade;
 
 namespace KvStore.Core.Restoring;
 
@@ -37,7 +38,7 @@ internal sealed record BucketPlan(ImmutableArray<BucketChange> Changes, string? 
             : $"bucket '{name}' had N={saved.Quorum.N}. Here it gets N={copies}, R={quorum.R}, W={quorum.W}.";
 
         // The bucket of an older backup gets the protection, as it would have in an upgrade.
-        var wantsProtection = saved.SplitBrainProtection || savedVersion < ClusterVersion.V7;
+        var wantsProtection = saved.SplitBrainProtection || !Version7.RecordsDeclinedProtection(savedVersion);
         var protection = saved.IsStrong ? default(bool?) : wantsProtection;
         if (found is null)
         {

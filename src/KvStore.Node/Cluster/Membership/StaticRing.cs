@@ -14,6 +14,9 @@ namespace KvStore.Node.Membership;
 /// </summary>
 internal static class StaticRing
 {
+    /// <summary>Part of the formula of a cluster's id, which must never change.</summary>
+    private const int LevelOffset = 2;
+
     /// <param name="settings">The node's settings.</param>
     /// <param name="buckets">The cluster's initial buckets, or null for the default bucket with the configured quorum and
     /// placement.</param>
@@ -25,9 +28,7 @@ internal static class StaticRing
     /// split-brain protection and the cluster version, regardless of the current settings.
     /// </summary>
     internal static Ring Of(NodeSettings settings, NodeStartup startup, ClusterId joined) =>
-        Of(
-            settings, startup.Buckets, startup.Highest < ClusterVersion.Commands ? KeyPlacement.Key : settings.Cluster.Placement,
-            startup.Highest, joined);
+        Of(settings, startup.Buckets, settings.Cluster.Placement, startup.Highest, joined);
 
     /// <summary>Returns the initial ring of founders that are not in the settings.</summary>
     internal static Ring Of(NodeSettings settings, NodeStartup startup, IEnumerable<RingMember> founders) =>
@@ -44,13 +45,13 @@ internal static class StaticRing
         var policy = buckets is null ? settings.Cluster.Policy : BucketPolicy.Siblings;
         buckets ??= Placed(BucketCatalogue.New(quorum), placement);
         var wanted = buckets.Definitions.Max(bucket => bucket.Placement);
-        var configured = Founding.Of(wanted, highest) with
+        var configured = new Founding(wanted, Math.Min(highest, ClusterVersion.Highest))
         {
             Policy = policy,
             DeclinesProtection = !settings.Cluster.SplitBrainProtection,
         };
         var founded = Enum.GetValues<KeyPlacement>()
-            .SelectMany(_ => Enumerable.Range(ClusterVersion.First, ClusterVersion.Highest), Founding.Of)
+            .SelectMany(_ => Enumerable.Range(1, ClusterVersion.Highest), (other, level) => new Founding(other, level))
             .SelectMany(_ => Enum.GetValues<BucketPolicy>(), (founding, other) => founding with { Policy = other })
             .SelectMany(founding => new[] { founding, founding with { DeclinesProtection = true } })
             .FirstOrDefault(one => ClusterOf(members, one).High == joined.High, configured);
@@ -63,8 +64,8 @@ internal static class StaticRing
         var cluster = ring.Cluster.High == joined.High ? joined : WithSites(ring.Cluster, sites);
         ring = new Ring(cluster, ring.Epoch, ring.Replicas, ring.Members, ring.Owners, buckets: ring.Buckets)
         {
-            Level = founded.Level,
-            Identity = founded.Level >= ClusterVersion.V6 ? ImmutableArray<ulong>.Empty : null,
+            Level = Math.Max(founded.Level, ClusterVersion.Lowest),
+            Identity = founded.IsConverted ? null : ImmutableArray<ulong>.Empty,
         };
         if (sites.IsEmpty) return ring;
         if (SiteRules.ProblemOf(ring, sites) is not { } problem) return RingPlanner.FoundWithSites(ring, sites);
@@ -96,9 +97,9 @@ internal static class StaticRing
     /// </summary>
     private static ClusterId ClusterOf(ImmutableArray<RingMember> members, Founding founding)
     {
-        ulong high = 0, low = (ulong)founding.Placement + ((ulong)Math.Max(0, founding.Level - ClusterVersion.Commands) << 8);
+        ulong high = 0, low = (ulong)founding.Placement + ((ulong)Math.Max(0, founding.Level - LevelOffset) << 8);
         low += (ulong)founding.Policy << 32;
-        if (founding is { Level: >= ClusterVersion.V6, DeclinesProtection: true }) low += 1UL << 40;
+        if (founding is { IsConverted: false, DeclinesProtection: true }) low += 1UL << 40;
         foreach (var member in members)
         {
             var bytes = new byte[2 * NodeId.Size];
@@ -114,19 +115,12 @@ internal static class StaticRing
     {
         public BucketPolicy Policy { get; init; }
 
-        /// <summary>Whether the founders have turned split-brain protection off. It means nothing below version 6.</summary>
+        /// <summary>Whether the founders have turned split-brain protection off.</summary>
         public bool DeclinesProtection { get; init; }
 
-        public bool IsProtected => Level >= ClusterVersion.V6 && !DeclinesProtection;
+        /// <summary>Whether the cluster was founded at a version that had neither an identity nor that protection.</summary>
+        public bool IsConverted => !ClusterVersion.IsServed(Level);
 
-        /// <summary>
-        /// Below version 3, a cluster with placement by key was founded at version 1, and any other at version 2.
-        /// </summary>
-        public static Founding Of(KeyPlacement placement, int highest) =>
-            new(
-                placement,
-                highest >= ClusterVersion.Objects ? Math.Min(highest, ClusterVersion.Highest)
-                : placement == KeyPlacement.Key ? ClusterVersion.First
-                : ClusterVersion.Commands);
+        public bool IsProtected => !IsConverted && !DeclinesProtection;
     }
 }
