@@ -24,7 +24,9 @@ public sealed class ImageMoveSpec : MovingPartitionTests
     public void The_receiver_takes_files_and_their_hash_tree_but_nothing_of_the_sources_identity() => Run(async () =>
     {
         var stray = DataKeys.State(Partition, KeyOf(-1));
-        StoreOf(Departing).Put(stray, StoreOf(Departing).Get(DataKeys.State(Partition, KeyOf(0)))).ThrowIfRefused();
+        // Any old primary may supply the image, because one that lacks the ring declines.
+        foreach (var source in Staying.Append(Departing).Select(StoreOf))
+            source.Put(stray, source.Get(DataKeys.State(Partition, KeyOf(0)))).ThrowIfRefused();
 
         await BeginLeave();
         await Until(() => Ring.PhaseOf(Partition) is MovePhase.Done or MovePhase.None);
