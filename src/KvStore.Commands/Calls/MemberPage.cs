@@ -1,4 +1,5 @@
 using System.Text;
+using KvStore.Commands.Objects;
 using KvStore.Core.Identity;
 using KvStore.Core.Objects;
 
@@ -27,6 +28,11 @@ internal sealed record MemberPage(
     public static Invocation AskAfter(Key key, int count, PageOrder order, Member last) => ObjectCalls.Of(
         "KV.MEMBERS", key, ArgumentParser.OfInteger(count), ObjectCalls.Word($"{order}"), ObjectCalls.Word(last.Score),
         last.Name);
+
+    /// <summary>Asks for the page that follows a member with a long name. Needs cluster version 7.</summary>
+    public static Invocation AskAfter(Key key, int count, PageOrder order, LongNameCursor last) => ObjectCalls.Of(
+        "KV.MEMBERS", key, ArgumentParser.OfInteger(count), ObjectCalls.Word($"{order}"),
+        ObjectCalls.Word(LongNameCursor.Keyword), last.Encode());
 
     public static Invocation Ask(Key key, int count, ReadOnlyMemory<byte>? after) =>
         ObjectCalls.Of(

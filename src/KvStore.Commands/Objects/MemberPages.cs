@@ -22,7 +22,8 @@ internal static class MemberPages
     /// <summary>
     /// <c>KV.MEMBERS key count [after-name | order index]</c> returns the type, the expiry, the total number of members, the next
     /// page's index or 0, and alternating names and values as stored. For a string it returns the length and no members. The HTTP
-    /// API and the .NET client use it. From cluster version 7, <c>order score name</c> continues a sorted set after that member.
+    /// API and the .NET client use it. From cluster version 7, <c>order score name</c> continues a sorted set after that member,
+    /// and <c>order PREFIX cursor</c> continues after a <see cref="LongNameCursor"/>.
     /// <para><c>KV.EXPORT key count [after-name]</c> returns everything that is stored; see <see cref="ExportPage"/>.</para>
     /// </summary>
     public static readonly CommandTableEntry[] All =
@@ -58,17 +59,21 @@ internal static class MemberPages
     {
         var count = CountOf(arguments, maxArguments: 5);
         var order = arguments.Count < 4 ? default : OrderOf(arguments.Option(2));
+        var cursor = arguments.Count == 5 && arguments.Option(3) == LongNameCursor.Keyword
+            ? LongNameCursor.Parse(arguments[4]) ?? throw RefusedException.Syntax()
+            : null;
         return (current, at) =>
         {
             if (current.Type == ObjectType.Bytes)
                 return Decision.Only(current.Exists ? Described(current, current.Bytes.Length, next: 0, []) : Reply.None);
             var draft = new ObjectDraft(current, current.Type, at);
             if (current.Type == ObjectType.Stream) return Decision.Only(Entries(current, new(draft), arguments, order, count));
-            var start = arguments.Count == 3 ? draft.RankOf([.. arguments[2].Span, 0])
-                : arguments.Count == 4 ? arguments.AtLeast(3, 0, "the index must be a non-negative integer; nothing was done")
-                : arguments.Count == 5 ? IndexAfter(draft, order, arguments.Fraction(3), arguments[4].Span)
-                : 0;
             var ordered = current.Type == ObjectType.SortedSet ? order : PageOrder.Stored;
+            var start = cursor is not null ? cursor.NextIndexIn(draft, ordered)
+                : arguments.Count == 3 ? IndexAfter(draft, PageOrder.Stored, score: 0, arguments[2].Span)
+                : arguments.Count == 4 ? arguments.AtLeast(3, 0, "the index must be a non-negative integer; nothing was done")
+                : arguments.Count == 5 ? IndexAfter(draft, ordered, arguments.Fraction(3), arguments[4].Span)
+                : 0;
             var cursors = current.Type == ObjectType.Array ? draft.RankOf(ArrayCells.NameOf(0)) : 0;
             var (page, end) = Page(draft, Math.Max(start, cursors), count, ordered);
             // Clients continue after the last member of a page, so only the last page may be empty.
@@ -77,13 +82,13 @@ internal static class MemberPages
         };
     }
 
-    /// <summary>Returns the index that follows a member in score order, whether or not it still exists.</summary>
-    private static long IndexAfter(ObjectDraft draft, PageOrder order, double score, ReadOnlySpan<byte> name)
+    /// <summary>Returns the index that follows a member, whether or not it still exists.</summary>
+    public static long IndexAfter(ObjectDraft draft, PageOrder order, double score, ReadOnlySpan<byte> name) => order switch
     {
-        // The client finds the other type in the reply.
-        if (draft.Type != ObjectType.SortedSet) return 0;
-        return order == PageOrder.Highest ? draft.Ranks - draft.RankByScore(score, name) : draft.RankByScore(score, [.. name, 0]);
-    }
+        PageOrder.Stored => draft.RankOf([.. name, 0]),
+        PageOrder.Lowest => draft.RankByScore(score, [.. name, 0]),
+        _ => draft.Ranks - draft.RankByScore(score, name),
+    };
 
     /// <summary>A stream is paged by ID in both forms, and its next index only tells whether there is another page.</summary>
     private static Reply.List Entries(KeyValue current, StreamDraft stream, Arguments arguments, PageOrder order, long count)

@@ -111,6 +111,7 @@ public sealed class ObjectEndpointsSpec(HttpNode node) : IClassFixture<HttpNode>
         GET sets/w?limit=1001 -> 400
         GET sets/w?after=x3 -> 400
         GET sorted-sets/w?after=sAA -> 400
+        GET sets/w?after=pAA -> 400
         PATCH objects/w?ttl=0 -> 400
         GET objects/w -> 404
         """);
@@ -179,6 +180,32 @@ public sealed class ObjectEndpointsSpec(HttpNode node) : IClassFixture<HttpNode>
             query = page.GetProperty("next").GetString() is { } next ? $"&after={next}" : null;
         }
         Assert.Equal(items.Chunk(2), pages);
+    }
+
+    [Theory]
+    [InlineData("sets/own-prefix", """{"member":"#~"}""", "", "1 2 3 4")]
+    [InlineData("hashes/own-prefix-h", """{"field":"#~","value":"v"}""", "", "1 2 3 4")]
+    [InlineData("sorted-sets/own-prefix-z", """{"member":"#~","score":1}""", "&reverse", "4 3 2 1")]
+    [InlineData("sets/one-prefix", """{"member":"~#"}""", "", "1 2 3 4")]
+    [InlineData("sorted-sets/one-prefix-up", """{"member":"~#","score":#}""", "", "1 2 3 4")]
+    [InlineData("sorted-sets/one-prefix-down", """{"member":"~#","score":1}""", "&reverse", "4 3 2 1")]
+    public async Task A_removal_skips_no_item_after_a_long_name(string path, string item, string query, string order)
+    {
+        string ItemOf(string number) => item.Replace("#", number, StringComparison.Ordinal)
+            .Replace("~", new string('x', 1500), StringComparison.Ordinal);
+        var items = Array.ConvertAll(order.Split(' '), ItemOf);
+        await Holds($"POST {path} {{\"items\":[{string.Join(',', items)}]}} -> 200");
+        var url = $"/v1/{path}?limit=2{query}";
+        var next = JsonElement.Parse((await node.Get(url)).Body).GetProperty("next").GetString();
+
+        // The second removal takes the item that the cursor names.
+        foreach (var removed in items[..2])
+        {
+            var name = JsonElement.Parse(removed).EnumerateObject().First();
+            await Holds($"DELETE {path}?{name.Name}={name.Value} -> 204");
+            var page = JsonElement.Parse((await node.Get($"{url}&after={next}")).Body);
+            Assert.Equal(items[2..], page.GetProperty("items").EnumerateArray().Select(one => one.GetRawText()));
+        }
     }
 
     [Fact]

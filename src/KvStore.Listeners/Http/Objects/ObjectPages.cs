@@ -2,6 +2,7 @@ using System.Buffers.Text;
 using System.Globalization;
 using System.Text.Json;
 using KvStore.Commands.Calls;
+using KvStore.Commands.Objects;
 using KvStore.Core.Objects;
 using KvStore.Core.Placement;
 using KvStore.Listeners.Keys;
@@ -11,16 +12,14 @@ namespace KvStore.Listeners.Http.Objects;
 
 /// <summary>
 /// Stateless pagination of an object. The cursor <c>next</c> is a prefix letter followed by the last name, the last score
-/// and name, or the next index. An index is the last resort, because a removal from an earlier page shifts it.
+/// and name, a <see cref="LongNameCursor"/>, or the next index. An index is the last resort below cluster version 7, because a
+/// removal from an earlier page shifts it.
 /// </summary>
 internal static class ObjectPages
 {
     private const int UsualItems = 100;
 
-    /// <summary>A longer name would not leave room for the key in the next URL.</summary>
-    private const int LongestName = 1024;
-
-    private const char ByName = 'n', ByScore = 's', ByIndex = 'i';
+    private const char ByName = 'n', ByScore = 's', ByPrefix = 'p', ByIndex = 'i';
 
     /// <param name="asked">The request.</param>
     /// <param name="type">The type that the key must have; null for any.</param>
@@ -38,6 +37,7 @@ internal static class ObjectPages
                 MemberPage.Ask(asked.Key, limit, order, index),
             [ByScore, .. var text] when type == ObjectType.SortedSet && ScoredMemberOf(text) is { } last =>
                 MemberPage.AskAfter(asked.Key, limit, order, last),
+            [ByPrefix, .. var text] when CursorOf(text) is { } last => MemberPage.AskAfter(asked.Key, limit, order, last),
             [ByName, .. var id] when type == ObjectType.Stream && Base64Url.IsValid(id) =>
                 MemberPage.Ask(asked.Key, limit, order, Base64Url.DecodeFromChars(id)),
             [ByName, .. var name] when order == PageOrder.Stored && Base64Url.IsValid(name) =>
@@ -68,12 +68,17 @@ internal static class ObjectPages
     {
         if (page.Next is not { } name) return null;
         var isByScore = page.Type == ObjectType.SortedSet && order != PageOrder.Stored;
-        var needsIndex = name.Length > LongestName || (isByScore && level < ClusterVersion.V7);
+        var isLong = name.Length > LongNameCursor.PrefixBytes;
+        var needsIndex = (isLong || isByScore) && level < ClusterVersion.V7;
         if (needsIndex) return $"{ByIndex}{page.NextIndex}";
+        if (isLong) return ByPrefix + Base64Url.EncodeToString(LongNameCursor.After(page, isByScore).Encode().Span);
         return isByScore
             ? ByScore + Base64Url.EncodeToString([.. page.Members[^1].Value.Span, .. name.Span])
             : ByName + Base64Url.EncodeToString(name.Span);
     }
+
+    private static LongNameCursor? CursorOf(string text) =>
+        Base64Url.IsValid(text) ? LongNameCursor.Parse(Base64Url.DecodeFromChars(text)) : null;
 
     /// <summary>Returns null if the text is not a score followed by a name.</summary>
     private static Member? ScoredMemberOf(string text)
