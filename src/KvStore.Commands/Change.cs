@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using KvStore.Core.Calls;
 using KvStore.Core.Objects;
 
 namespace KvStore.Commands;
@@ -21,10 +22,10 @@ internal abstract record Change
     /// <summary>Returns the change after which no reader sees a value, or null if none can see one now.</summary>
     internal static Change? DeletionOf(KeyValue current) => current.MayBeSeen ? Deletion : null;
 
-    /// <summary>Returns a change that writes another key's value and expiry.</summary>
+    /// <summary>Returns a change that writes another key's value, expiry and siblings.</summary>
     internal static Change CopyOf(KeyValue current) => current.Members is { } members
         ? new PutMembers(members, current.ExpiresAt) { IsPermanent = current.IsPermanent }
-        : Update(current, current.Bytes);
+        : Update(current, current.Bytes) with { Earlier = current.Earlier };
 
     /// <summary>Returns a change that writes a string, and keeps the key's expiry or its lack of one.</summary>
     internal static Put Update(KeyValue current, ReadOnlyMemory<byte> value) =>
@@ -37,6 +38,7 @@ internal abstract record Change
         {
             History = put.Added is not { } added ? ValueHistory.Replaced
                 : (before.Exists && before.ExpiresAt == put.ExpiresAt ? before.History : ValueHistory.Replaced).Plus(added),
+            Earlier = put.Earlier,
             AwaitsDefaultExpiry = put.ExpiresAt == 0 && !IsPermanent,
         },
         PutMembers { Members.Count: > 0 } put => KeyValue.Of(put.Members, put.ExpiresAt) with
@@ -44,7 +46,13 @@ internal abstract record Change
             Version = before.NextVersion,
             AwaitsDefaultExpiry = put.ExpiresAt == 0 && !IsPermanent,
         },
-        Expire expire => before with { ExpiresAt = expire.At, Version = before.NextVersion, AwaitsDefaultExpiry = false },
+        Expire expire => before with
+        {
+            ExpiresAt = expire.At,
+            Earlier = before.Earlier?.WithExpiry(expire.At),
+            Version = before.NextVersion,
+            AwaitsDefaultExpiry = false,
+        },
         Delete or PutMembers => before.Emptied() with { Version = before.NextVersion },
         _ => throw new UnreachableException(),
     };
@@ -56,6 +64,9 @@ internal abstract record Change
     {
         /// <summary>The increment, if the value is the result of adding to the previous number.</summary>
         public long? Added { get; init; }
+
+        /// <summary>The siblings that a moved or copied string brings along.</summary>
+        public EarlierSiblings? Earlier { get; init; }
     }
 
     /// <summary>

@@ -1,3 +1,4 @@
+using KvStore.Core.Calls;
 using KvStore.Core.Causality;
 using KvStore.Core.Objects;
 using KvStore.Core.StrongCalls;
@@ -24,6 +25,9 @@ internal readonly record struct KeyValue(bool Exists, ReadOnlyMemory<byte> Bytes
 
     /// <summary>Whether the current batch has replaced the string, and by how much it has incremented it.</summary>
     public ValueHistory History { get; init; }
+
+    /// <summary>The other visible siblings of a string, which only a move or a copy uses; null if it has none.</summary>
+    public EarlierSiblings? Earlier { get; init; }
 
     /// <summary>Outside strong buckets, a number that differs after each change of the key, or 0 if nothing is stored.</summary>
     public ulong Stamp { get; init; }

@@ -4,7 +4,8 @@ using KvStore.Core.Binary;
 namespace KvStore.Commands.Copies;
 
 /// <summary>
-/// <c>KV.FETCH key [pages]</c>: returns the fields of a <see cref="KeyCopy"/>, with its first pages or the requested ones.
+/// <c>KV.FETCH key [pages | SIBLINGS]</c>: returns the fields of a <see cref="KeyCopy"/>, with its first pages or the requested
+/// ones. From cluster version 7, <c>SIBLINGS</c> also asks for the earlier siblings of a string.
 /// </summary>
 internal sealed record FetchKey(PageRequest? Pages) : KeyCommand
 {
@@ -19,18 +20,28 @@ internal sealed record FetchKey(PageRequest? Pages) : KeyCommand
 
     private const string Name = "KV.FETCH";
 
-    internal static readonly CommandTableEntry[] All =
-    [
-        CommandTableEntry.Internal(
-            Name, -2, KeyPositions.One, arguments => new FetchKey(arguments.Count > 1 ? PageRequest.Parse(arguments[1]) : null)),
-    ];
+    internal static readonly CommandTableEntry[] All = [CommandTableEntry.Internal(Name, -2, KeyPositions.One, Parse)];
+
+    /// <summary>The argument that asks for the earlier siblings. It is not a valid <see cref="PageRequest"/>.</summary>
+    public static ReadOnlyMemory<byte> Siblings { get; } = "SIBLINGS"u8.ToArray();
+
+    public bool WithSiblings { get; private init; }
 
     public override AccessMode Access => AccessMode.Reads;
 
     public override bool ReadsMembers => true;
 
-    public static Invocation Of(ReadOnlyMemory<byte> key, PageRequest? pages) =>
-        pages is null ? new(Name, [key]) : new(Name, [key, pages.Encode()]);
+    /// <summary>Returns the first fetch of a key.</summary>
+    public static Invocation Of(ReadOnlyMemory<byte> key, bool withSiblings) => new(Name, withSiblings ? [key, Siblings] : [key]);
+
+    public static Invocation Of(ReadOnlyMemory<byte> key, PageRequest pages) => new(Name, [key, pages.Encode()]);
+
+    private static FetchKey Parse(Arguments arguments)
+    {
+        var withSiblings = arguments.Count > 1 && arguments[1].Span.SequenceEqual(Siblings.Span);
+        var pages = arguments.Count == 1 || withSiblings ? null : PageRequest.Parse(arguments[1]);
+        return new FetchKey(pages) { WithSiblings = withSiblings };
+    }
 
     private static long ExpiryFieldOf(KeyValue current) => current switch
     {
@@ -49,6 +60,7 @@ internal sealed record FetchKey(PageRequest? Pages) : KeyCommand
         fields.Count(ExpiryFieldOf(current));
         fields.Count((int)current.Type);
         fields.Bytes(current.Bytes.Span);
+        if (WithSiblings) current.Earlier?.Write(fields);
         if (current.Members is not { } members) return Decision.Only(new Reply.Bytes(fields.Written));
         var selection = new CopyPageWriter(members, fields, at.Work ?? new WorkBudget());
         fields.Count(members.Bytes);

@@ -25,6 +25,9 @@ internal sealed class KeyCopies(Func<ReadOnlyMemory<byte>, PartitionId> partitio
     /// <summary>Whether a leader may run a release that refuses a part of more than <see cref="BatchLimits.MaxKeys"/>.</summary>
     public bool NeedsSmallParts { get; init; }
 
+    /// <summary>Whether strings are fetched with their earlier siblings, so that a move keeps them. Needs version 7.</summary>
+    public bool FetchesSiblings { get; init; }
+
     public int Count => _copies.Count;
 
     /// <summary>About the memory of its keys, beside their values. That of a few keys is not charged.</summary>
@@ -107,8 +110,8 @@ internal sealed class KeyCopies(Func<ReadOnlyMemory<byte>, PartitionId> partitio
         var ahead = Math.Clamp((CopyLimits.MaxFetchedBytes - FetchedBytes) / 3, 0, MaxAheadBytes) / _wanted.Count;
         return
         [
-            .. ByPartition(_pieces.Peek()).Select(
-                part => new CopyPart(part.First().Name, Transaction.Of([], part.Select(copy => copy.NextFetch(ahead))))),
+            .. ByPartition(_pieces.Peek()).Select(part => new CopyPart(
+                part.First().Name, Transaction.Of([], part.Select(copy => copy.NextFetch(ahead, FetchesSiblings))))),
         ];
     }
 

@@ -1,5 +1,6 @@
 using KvStore.Commands.Transactions;
 using KvStore.Core.Binary;
+using KvStore.Core.Calls;
 using KvStore.Core.Cells;
 using KvStore.Core.Identity;
 using KvStore.Core.Objects;
@@ -51,9 +52,9 @@ internal sealed class KeyCopy(ReadOnlyMemory<byte> key, Action<KeyCopy> onMiss) 
     /// Returns the command that fetches what is missing. The read-ahead grows with the pages that commands have read and with
     /// each fetch, so a scan or many lookups take a logarithmic number of fetches.
     /// </summary>
-    public Invocation NextFetch(long maxAhead)
+    public Invocation NextFetch(long maxAhead, bool withSiblings)
     {
-        if (!IsFetched) return FetchKey.Of(key, pages: null);
+        if (!IsFetched) return FetchKey.Of(key, withSiblings);
         var ahead = _fetches < 2 ? 0
             : Math.Min(maxAhead, Math.Max((4 * _readBytes) - _fetchedBytes, 1024L << Math.Min(_fetches, MaxDoublings)));
         var holes = ahead > 0 ? HolesFor(ahead) : [];
@@ -68,7 +69,9 @@ internal sealed class KeyCopy(ReadOnlyMemory<byte> key, Action<KeyCopy> onMiss) 
         (ExpiryTime, IsolatedWriter) = (fields.Time(), (uint)fields.Count(uint.MaxValue));
         var (expiresAt, type) = (fields.Time(), (ObjectType)fields.Count((long)ObjectTypes.Last));
         var value = new KeyValue(exists, fields.Bytes(), expiresAt) { Stamp = mark, Type = type };
-        if (type != ObjectType.Bytes) value = value with { Members = Members.Of(type, ReadRoots(ref fields, type)) };
+        value = type == ObjectType.Bytes
+            ? value with { Earlier = EarlierSiblings.Read(ref fields) }
+            : value with { Members = Members.Of(type, ReadRoots(ref fields, type)) };
         if (!exists)
         {
             value = value.Emptied() with

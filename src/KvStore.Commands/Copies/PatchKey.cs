@@ -1,5 +1,6 @@
 using KvStore.Commands.Transactions;
 using KvStore.Core.Binary;
+using KvStore.Core.Calls;
 using KvStore.Core.Objects;
 
 namespace KvStore.Commands.Copies;
@@ -44,7 +45,7 @@ internal sealed record PatchKey(ReadOnlyMemory<byte> Key, ReadOnlyMemory<byte> E
     public static long SizeOf(KeyValue before, KeyValue after) => KindOf(before, after) switch
     {
         Kind.Delete or Kind.Expire => 0,
-        Kind.Value => after.Bytes.Length,
+        Kind.Value => after.Bytes.Length + (after.Earlier?.Bytes ?? 0),
         Kind.Edit => after.Members!.TouchedBytes,
         _ => after.Members!.Bytes,
     };
@@ -111,13 +112,14 @@ internal sealed record PatchKey(ReadOnlyMemory<byte> Key, ReadOnlyMemory<byte> E
         fields.Flag(after.History.IsReplaced);
         fields.Flag(added is not null);
         fields.Count(added ?? 0);
+        after.Earlier?.Write(fields);
     }
 
     private static Change[] ReadValue(ref FieldReader fields, long expiresAt, bool exists)
     {
         var put = new Change.Put(fields.Bytes(), expiresAt);
         var (isReplaced, isIncremented, added) = (fields.Flag(), fields.Flag(), (long)fields.Number());
-        if (!isIncremented) return [put];
+        if (!isIncremented) return [put with { Earlier = EarlierSiblings.Read(ref fields) }];
         return [isReplaced || !exists ? put : new Change.Expire(expiresAt), put with { Added = added }];
     }
 

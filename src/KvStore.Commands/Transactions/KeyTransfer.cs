@@ -15,11 +15,17 @@ namespace KvStore.Commands.Transactions;
 internal sealed record KeyTransfer(
     ReadOnlyMemory<byte> Source, ReadOnlyMemory<byte> Destination, int? Database, bool IsMove, bool Replaces)
 {
-    /// <summary><c>KV.CONTENT key</c>: replies with the change of a <see cref="PatchKey"/> that recreates it, or nil.</summary>
+    /// <summary>
+    /// <c>KV.CONTENT key [SIBLINGS]</c>: replies with the change of a <see cref="PatchKey"/> that recreates it, or nil.
+    /// </summary>
     private const string Content = "KV.CONTENT";
 
     internal static readonly CommandTableEntry Reader = new CommandGroup("", type: null).OnKey(
-        Content, 2, CommandFlags.Reads | CommandFlags.NeedsMembers | CommandFlags.Internal, "", _ => Read);
+        Content, -2, CommandFlags.Reads | CommandFlags.NeedsMembers | CommandFlags.Internal, "",
+        arguments => (current, at) => Read(arguments.Count > 1 ? current : current with { Earlier = null }, at));
+
+    /// <summary>Whether the earlier siblings of a string are transferred too. Needs cluster version 7.</summary>
+    public bool CarriesSiblings { get; init; }
 
     /// <summary>The equivalent command if both databases are the same. For MOVE, it has the same error.</summary>
     public Invocation WithinDatabase =>
@@ -27,11 +33,13 @@ internal sealed record KeyTransfer(
 
     /// <summary>Its first reply is the content.</summary>
     public Invocation SourcePart => IsMove
-        ? Transaction.Of([], [new(Content, [Source]), Patch(Source, ChangeTo(KeyValue.Nothing), "move_from"u8)])
-        : Transaction.Of([], [new(Content, [Source])]);
+        ? Transaction.Of([], [ReadContent, Patch(Source, ChangeTo(KeyValue.Nothing), "move_from"u8)])
+        : Transaction.Of([], [ReadContent]);
 
     /// <summary>Reserves the destination, and replies whether it exists.</summary>
     public Invocation CheckPart => Transaction.Of([], [new("EXISTS", [Destination])]);
+
+    private Invocation ReadContent => new(Content, CarriesSiblings ? [Source, FetchKey.Siblings] : [Source]);
 
     /// <summary>Returns null if the arguments of the MOVE or COPY are invalid.</summary>
     public static KeyTransfer? Of(Invocation invocation) =>
@@ -69,7 +77,7 @@ internal sealed record KeyTransfer(
     private static Decision Read(KeyValue current, CommandContext at)
     {
         if (!current.Exists) return Decision.Only(Reply.None);
-        var bytes = current.Members?.Bytes ?? current.Bytes.Length;
+        var bytes = current.Members?.Bytes ?? (current.Bytes.Length + (current.Earlier?.Bytes ?? 0));
         if (bytes > CommandLimits.MaxAtomicBytes) return Decision.Only(MemberBuffer.TooMany);
         at.Work?.OnMemberRead(bytes);
         return Decision.Only(new Reply.Bytes(ChangeTo(current)));

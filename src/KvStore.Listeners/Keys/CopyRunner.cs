@@ -47,6 +47,7 @@ internal sealed class CopyRunner(KeyValueGateway gateway, Func<Ring> ring, Local
             {
                 Listings = listings,
                 NeedsSmallParts = current.Level < ClusterVersion.V6,
+                FetchesSiblings = current.Level >= ClusterVersion.V7,
             };
             using var attempt = new CopyAttempt(gateway, local, calls, copies, listing);
             if (isWaiting)

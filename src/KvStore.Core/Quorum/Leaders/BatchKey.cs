@@ -72,7 +72,7 @@ internal sealed class BatchKey(BucketKey name)
 
     /// <summary>Returns the number of bytes to replicate if the key gets this content.</summary>
     internal long BytesOf(in KeyContent content) =>
-        Name.Key.Length + (content.Members?.BytesToWriteOn(Cells) ?? content.Bytes.Length);
+        Name.Key.Length + (content.Members?.BytesToWriteOn(Cells) ?? content.Bytes.Length) + (content.EarlierToWrite?.Bytes ?? 0);
 
     /// <summary>Returns the key's conflict policy. A record must not lose to a concurrent tombstone.</summary>
     internal ConflictPolicy PolicyIn(BucketDefinition bucket) => IsRecord ? ConflictPolicy.Siblings : bucket.Conflicts;
@@ -87,6 +87,7 @@ internal sealed class BatchKey(BucketKey name)
         ExpiresAt = Content.ExpiresAt,
         IsExpiryProvisional = isExpiryProvisional,
         Restored = Content.Restored,
+        Earlier = policy == ConflictPolicy.Siblings ? Content.EarlierToWrite : null,
         Members = Content.Members,
         RestoreMark = Content.RestoreMark,
         History = Content.History,

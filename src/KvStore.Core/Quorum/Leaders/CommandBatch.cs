@@ -407,6 +407,7 @@ internal sealed class CommandBatch(ImmutableArray<BatchKey> keys, BucketDefiniti
         key.Content = changed with
         {
             ExpiresAt = expiresAt,
+            Earlier = expiresAt == changed.ExpiresAt ? changed.Earlier : changed.Earlier?.WithDefaultExpiry(expiresAt),
 
             // A client watches the key. Another client's change and then its EXEC join this batch. With the old token, the EXEC
             // would not notice the change.

@@ -136,9 +136,17 @@ internal sealed class ClientWrites(ReplicaOptions options, RequestTable requests
                 return Refusal.NotReady;
         }
 
+        var earlier = write.Earlier is null ? [] : MintEarlier(write.Earlier, held, incarnation, time);
+        if (earlier is null)
+            return Refusal.NotReady;
+
         var refusal = Mint(write, dot, second, held, time, out after);
         if (refusal != Refusal.None)
             return refusal;
+
+        // These siblings existed under another key, so the limits do not apply. They supersede nothing.
+        foreach (var sibling in earlier)
+            after = ObjectWrites.Replace(after, VersionVector.Empty, sibling);
 
         // The superseded versions take their request ids with them. Their retries would otherwise replace this write.
         _recent.Remember(held, after, time.Now);
@@ -170,6 +178,26 @@ internal sealed class ClientWrites(ReplicaOptions options, RequestTable requests
         }
 
         return Refusal.None;
+    }
+
+    /// <summary>
+    /// Returns the versions of moved siblings, or null if there are too few dots. They must get their timestamps before the
+    /// write's own value does, so that it remains the latest.
+    /// </summary>
+    private Sibling[]? MintEarlier(EarlierSiblings earlier, SiblingSet held, ReplicaIncarnation incarnation, ReplicaTime time)
+    {
+        Follow(CausalContext.LatestOf(held), time);
+        var versions = new Sibling[earlier.Values.Length];
+        for (var i = 0; i < versions.Length; i++)
+        {
+            var hasDot = incarnation.TryMint(out var dot);
+            if (!hasDot)
+                return null;
+            var (bytes, expiresAt) = earlier.Values[i];
+            versions[i] = Sibling.OfValue(dot, bytes).With(request: default, NextStamp(time), expiresAt);
+        }
+
+        return versions;
     }
 
     private HybridTimestamp NextStamp(ReplicaTime time) => _clock.Next(time.Majority.WriteTime(time.WallMilliseconds));

@@ -78,6 +78,9 @@ internal sealed record WriteRequest
     /// </summary>
     internal RestoredKey? Restored { get; init; }
 
+    /// <summary>For a batch that has moved or copied a key: the siblings to write beside <see cref="Value"/>.</summary>
+    internal EarlierSiblings? Earlier { get; init; }
+
     /// <summary>
     /// Whether the write is refused if the key holds a hash, list, set or sorted set. This always applies unless the mode is
     /// <see cref="WriteMode.Overwrite"/>.

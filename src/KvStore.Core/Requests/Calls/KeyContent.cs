@@ -8,6 +8,7 @@ namespace KvStore.Core.Calls;
 
 /// <summary>
 /// A key's content in a batch: one value or none. Commands see the latest sibling, and a write replaces all siblings.
+/// A move or a copy writes the <see cref="Earlier"/> ones too.
 /// </summary>
 /// <param name="Exists">Whether there is a value.</param>
 /// <param name="Bytes">The value.</param>
@@ -40,6 +41,12 @@ internal readonly record struct KeyContent(bool Exists, ReadOnlyMemory<byte> Byt
     /// <summary>Whether the batch replaced the string, and by how much it incremented it.</summary>
     public ValueHistory History { get; init; } = ValueHistory.Replaced;
 
+    /// <summary>The other visible siblings of a string; null if it has none.</summary>
+    public EarlierSiblings? Earlier { get; init; }
+
+    /// <summary>The siblings to write beside a new value. A change of only the expiry leaves the stored ones in place.</summary>
+    public EarlierSiblings? EarlierToWrite => History.IsReplaced ? Earlier : null;
+
     /// <summary>The state that the value was read from; null once a command has changed the key.</summary>
     internal SiblingSet? Stored { get; init; }
 
@@ -53,12 +60,13 @@ internal readonly record struct KeyContent(bool Exists, ReadOnlyMemory<byte> Byt
     internal RequestId RestoreMark { get; init; }
 
     public static KeyContent Of(SiblingSet state, ConflictPolicy policy, long wallMilliseconds) =>
-        SiblingView.LatestShown(state, policy, wallMilliseconds, out _) is { } shown
+        SiblingView.LatestShown(state, policy, wallMilliseconds, out var others) is { } shown
             ? new KeyContent(true, shown.Value, shown.ExpiresAt)
             {
                 ChangeToken = ObjectView.StampOf(state),
                 IsHidden = SiblingView.HasLatestExpired(state, wallMilliseconds),
                 Stored = state,
+                Earlier = others > 0 ? EarlierSiblings.Of(state, policy, wallMilliseconds) : null,
                 Members = shown.Type == ObjectType.Bytes ? null : Members.Of(shown.Type, state.Cells),
                 RestoreMark = shown.Type == ObjectType.Bytes ? default : shown.Request,
                 CollectionId = shown.Type == ObjectType.Bytes ? 0 : shown.DecidedAt.Value,

@@ -3,6 +3,7 @@ using KvStore.Commands.Transactions;
 using KvStore.Core.Accounts;
 using KvStore.Core.Buckets;
 using KvStore.Core.Identity;
+using KvStore.Core.Placement;
 using KvStore.Listeners.Keys;
 using KvStore.Listeners.Resp.Accounts;
 
@@ -39,6 +40,7 @@ internal sealed class TransferCommands(KeyAccess keys)
             || !keys.Find(request with { Bucket = bucket }, transfer.Destination).TryGet(out var destination, out problem))
             return RespArguments.Error(problem);
         if (keys.Spaces.NotServing is { } notServing) return RespArguments.Error(notServing);
+        transfer = transfer with { CarriesSiblings = keys.Spaces.Ring.Level >= ClusterVersion.V7 };
         return Replies.Of(await new KeyMover(keys.Spaces.Gateway).Run(transfer, source.Key, destination.Key));
     }
 }

@@ -117,6 +117,7 @@ internal sealed class CommandFunction(ReceivedCommand command, CommandContext in
             CollectionId = found.CollectionId,
             IsPartlyRestored = RestoredPart.IsUnfinished(found.RestoreMark),
             History = found.History,
+            Earlier = found.Earlier,
             HasExpiredValue = found.HasExpired,
         };
 
@@ -124,6 +125,7 @@ internal sealed class CommandFunction(ReceivedCommand command, CommandContext in
     {
         Members = after.Members,
         History = after.History,
+        Earlier = after.Earlier,
         IsPermanent = after.IsPermanent,
     };
 }
