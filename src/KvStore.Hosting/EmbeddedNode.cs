@@ -159,7 +159,7 @@ internal sealed class EmbeddedNode(KvStoreOptions options) : IAkkaHealthCheck
         reader.ThrowIfAny();
         var backup = options.Backup is { } wanted ? new EmbeddedBackup(system, wanted, options.InMemory) : null;
         ListenerPorts.EnsureFree(listeners);
-        if (listeners.Console is not null) ConsoleListener.Prepare(system, listeners.ProtectsConsole);
+        if (listeners.Console is not null) ConsoleListener.Prepare(system, listeners.ConsoleNeedsLogin);
         if (Kv.Get(system).Started is { IsFaulted: true } failed) await failed;
         _ready = Open(system, listeners, tls);
         backup?.Start(_ready);

@@ -132,7 +132,7 @@ internal sealed class ListenerHost(KvNode node, ListenerSettings listeners, TlsS
             services => new ClientFailover(node, services.GetRequiredService<RespConnections>(), listeners.Resp.SentinelName));
         builder.Services.AddSingleton(services => new RespListener(
             services.GetRequiredService<KeySpaces>(), services.GetRequiredService<RespConnections>(),
-            new RespAccounts(node.Accounts, new AccountChanges(node.RingOwner), listeners.Resp.Password), () => Facts(node))
+            new RespAccounts(node.Accounts, new AccountChanges(node.RingOwner), listeners.RespLogin()), () => Facts(node))
         {
             Failover = services.GetRequiredService<ClientFailover>(),
             MaySetMaxMemory = listeners.Resp.MaySetMaxMemory,
@@ -171,7 +171,7 @@ internal sealed class ListenerHost(KvNode node, ListenerSettings listeners, TlsS
         var addressee = new AddresseeMiddleware(node.Ring.Cluster, node.Settings.Id);
         app.Use(next => context => addressee.Check(context, next));
         app.Use(next => context => OutcomeMiddleware.Count(node.Requests.Ports, context, next));
-        HttpMiddleware.Use(app, listeners.Http, node.Accounts, Address.Host);
+        HttpMiddleware.Use(app, listeners, node.Accounts, Address.Host);
         app.Use(next => context => AdmissionMiddleware.Check(node.Admission, context, next));
         MetricsEndpoint.Map(app, app.Services.GetRequiredService<MetricsScraper>());
         AccountEndpoints.Map(app, node);

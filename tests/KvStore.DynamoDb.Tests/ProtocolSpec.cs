@@ -38,6 +38,7 @@ public sealed class ProtocolSpec(PortNode node)
     [InlineData("127.0.0.1", "", true)]
     [InlineData("127.0.0.1", "kv-store.listeners.resp.password = p", false)]
     [InlineData("127.0.0.1", "kv-store.listeners.http.password = p", false)]
+    [InlineData("127.0.0.1", "petabridge.cmd.password = p", false)]
     [InlineData("0.0.0.0", Tls, false)]
     [InlineData("0.0.0.0", $"{Tls}kv-store.tls.client-certificates = optional", false)]
     [InlineData("0.0.0.0", $"{Tls}kv-store.tls.client-certificates = required", true)]

@@ -10,6 +10,7 @@ namespace KvStore.EndToEnd;
 public sealed class HostileClientsSpec(HostileClientsSpec.Node node) : IClassFixture<HostileClientsSpec.Node>
 {
     private const string Auth = "*2\r\n$4\r\nAUTH\r\n$6\r\nsecret\r\n";
+    private const string HttpLogin = "Authorization: Basic ZGVmYXVsdDpzZWNyZXQ=\r\n"; // default:secret
 
     [Theory]
     [InlineData("*11\r\n", "-ERR Protocol error: invalid multibulk length")]
@@ -128,7 +129,7 @@ public sealed class HostileClientsSpec(HostileClientsSpec.Node node) : IClassFix
     public async Task The_HTTP_listener_refuses_invalid_requests(string request, string status)
     {
         using var client = new TcpClient("127.0.0.1", node.Http);
-        await Send(client, request);
+        await Send(client, request.Replace("Host:", $"{HttpLogin}Host:", StringComparison.Ordinal));
         Assert.StartsWith(status, await ReadToEnd(client), StringComparison.Ordinal);
     }
 
@@ -171,11 +172,12 @@ public sealed class HostileClientsSpec(HostileClientsSpec.Node node) : IClassFix
 
         public int Http => _group[1].Ports.Http;
 
+        /// <summary>With <c>prepare</c>, the group does not ask for the node's status, which needs the password.</summary>
         public async Task InitializeAsync() =>
             _group = await NodeGroup.Up(nodes: 1, TestPorts.OffsetOf(nameof(HostileClientsSpec)), """
             kv-store.quorum { n = 1, r = 1, w = 1 }
-            kv-store.listeners.resp.password = secret
-            """);
+            kv-store.listeners { resp.password = secret, http.password = secret }
+            """, prepare: _ => { });
 
         public async Task DisposeAsync() => await _group.DisposeAsync();
     }

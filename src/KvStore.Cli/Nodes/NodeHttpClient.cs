@@ -1,6 +1,7 @@
 using System.Net;
 using System.Net.Sockets;
 using System.Text.Json;
+using System.Text.Json.Nodes;
 using KvStore.Core.Accounts;
 
 namespace KvStore.Cli.Nodes;
@@ -136,6 +137,19 @@ internal sealed class NodeHttpClient(string place, ClientCredentials keys, bool 
         return new CliException(ExitCode.NothingThere, Stranger);
     }
 
+    /// <summary>Returns what a node that has refused a login says to set, after a space. A proxy's refusal has no JSON.</summary>
+    private static string AdviceIn(string refusal)
+    {
+        try
+        {
+            return JsonNode.Parse(refusal) is JsonObject body && body["advice"] is { } advice ? $" {advice}" : "";
+        }
+        catch (JsonException)
+        {
+            return "";
+        }
+    }
+
     private JsonElement Understand(HttpResponseMessage answer, string text)
     {
         if (answer.StatusCode == HttpStatusCode.MisdirectedRequest) throw RefuseStranger();
@@ -143,7 +157,7 @@ internal sealed class NodeHttpClient(string place, ClientCredentials keys, bool 
             throw new CliException(
                 ExitCode.Failed,
                 $"{_address} needs a password, and {(keys.Password is null ? "none" : "a wrong one")} was given; "
-                + "nothing was done. Set KV_PASSWORD, and KV_USER for an account other than default.");
+                + $"nothing was done. Set KV_PASSWORD, and KV_USER for an account other than default.{AdviceIn(text)}");
         JsonElement body;
         try
         {

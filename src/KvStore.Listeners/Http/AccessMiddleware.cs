@@ -10,9 +10,9 @@ namespace KvStore.Listeners.Http;
 /// Logs a request in, applies the <see cref="RouteRule"/> of its route, and audits administrative changes. Thread-safe.
 /// <para>Invariants: (1) a route without a rule never runs; (2) a change is in the audit log before its response is sent.</para>
 /// </summary>
-internal sealed class AccessMiddleware(Authenticator accounts, string portPassword)
+internal sealed class AccessMiddleware(Authenticator accounts, LoginPort port)
 {
-    private readonly HttpLogins _logins = new(accounts, portPassword);
+    private readonly HttpLogins _logins = new(accounts, port);
     private readonly MinuteCounter _batches = new(ListenerRuntime.Machine.Time);
 
     /// <summary>Whether the path is that of a health check. <c>OPTIONS *</c> has no path.</summary>
@@ -23,13 +23,13 @@ internal sealed class AccessMiddleware(Authenticator accounts, string portPasswo
         Results.Json(new { schema = 1, outcome = "refused", message }, statusCode: StatusCodes.Status403Forbidden);
 
     /// <summary>Returns the response to a failed login.</summary>
-    public static IResult NotLoggedIn(HttpResponse response, LoginResult result)
+    public static IResult NotLoggedIn(HttpResponse response, LoginResult result, string? advice = null)
     {
         if (result.IsTemporary) response.Headers.RetryAfter = "1";
         else response.Headers.WWWAuthenticate = BasicCredentials.Challenge;
         var login = result.Failure.ToString().ToLowerInvariant();
         return Results.Json(
-            new { schema = 1, outcome = "refused", message = result.Message, login },
+            new { schema = 1, outcome = "refused", message = result.Message, login, advice },
             statusCode: result.Failure switch
             {
                 LoginFailure.Throttled => StatusCodes.Status429TooManyRequests,
@@ -63,7 +63,7 @@ internal sealed class AccessMiddleware(Authenticator accounts, string portPasswo
         var result = await _logins.LogIn(context);
         if (result.Login is null)
         {
-            await NotLoggedIn(context.Response, result).ExecuteAsync(context);
+            await NotLoggedIn(context.Response, result, port.Advice).ExecuteAsync(context);
             return;
         }
         using var access = new RequestAccess(context, result.Login, rule);

@@ -11,15 +11,13 @@ namespace KvStore.Listeners.Http;
 /// Logs in HTTP requests: with Basic credentials if they have any, otherwise with the connection's certificate or as
 /// <c>default</c>. A connection remembers its last login, until its credentials or the accounts change. Thread-safe.
 /// </summary>
-internal sealed class HttpLogins(Authenticator accounts, string portPassword)
+internal sealed class HttpLogins(Authenticator accounts, LoginPort port)
 {
-    private readonly LoginPort _port = new("http", portPassword);
-
     public static Caller CallerAt(LoginPort port, HttpContext context) => new(
         port, context.Connection is { RemoteIpAddress: { } address } remote ? new IPEndPoint(address, remote.RemotePort) : null,
         context.Connection.ClientCertificate);
 
-    public Caller CallerOf(HttpContext context) => CallerAt(_port, context);
+    public Caller CallerOf(HttpContext context) => CallerAt(port, context);
 
     public async ValueTask<LoginResult> LogIn(HttpContext context)
     {
@@ -29,7 +27,7 @@ internal sealed class HttpLogins(Authenticator accounts, string portPassword)
             return new LoginResult(last.Login);
 
         // An open port ignores credentials until there has been an account, because a proxy may forward its own.
-        var given = _port.AdmitsAnonymous && !catalogue.ChecksCredentials ? null : BasicCredentials.Parse(header);
+        var given = port.AdmitsAnonymous && !catalogue.ChecksCredentials ? null : BasicCredentials.Parse(header);
         var result = given is null
             ? await accounts.LogIn(CallerOf(context))
             : await accounts.LogIn(CallerOf(context), given.User, given.Password);

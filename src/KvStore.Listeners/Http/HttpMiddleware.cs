@@ -8,14 +8,15 @@ namespace KvStore.Listeners.Http;
 /// <summary>Installs the middleware that every HTTP request passes through, in this order, before it reaches a route.</summary>
 internal static class HttpMiddleware
 {
-    public static void Use(IApplicationBuilder app, HttpListenerSettings listener, Authenticator accounts, string? nodeName)
+    public static void Use(IApplicationBuilder app, ListenerSettings listeners, Authenticator accounts, string? nodeName)
     {
-        var origin = new SameOriginMiddleware(IPAddress.IsLoopback(listener.Endpoint.Address), listener.Public.Host)
+        var port = listeners.HttpLogin();
+        var origin = new SameOriginMiddleware(IPAddress.IsLoopback(listeners.Http.Endpoint.Address), listeners.Http.Public.Host)
         {
             NodeName = nodeName,
-            IsOpen = () => listener.Password.Length == 0 && accounts.AdmitsAnonymous,
+            IsOpen = () => port.AdmitsAnonymous && accounts.AdmitsAnonymous,
         };
-        var access = new AccessMiddleware(accounts, listener.Password);
+        var access = new AccessMiddleware(accounts, port);
         app.Use(next => context => origin.Check(context, next));
         app.Use(next => context => access.Check(context, next));
         app.Use(next => context => TimeoutMiddleware.Check(context, next));

@@ -14,7 +14,7 @@ internal static class ConsoleAccounts
 #if PETABRIDGE_CMD_PACKAGES
     public static bool HasTls => false;
 
-    public static void Install(PetabridgeCmd console, Authenticator accounts, string portPassword, bool admitsAnonymous)
+    public static void Install(PetabridgeCmd console, Authenticator accounts, LoginPort port)
     {
         // There is no login to check.
     }
@@ -35,8 +35,8 @@ internal static class ConsoleAccounts
 #else
     public static bool HasTls => true;
 
-    public static void Install(PetabridgeCmd console, Authenticator accounts, string portPassword, bool admitsAnonymous) =>
-        console.Login = ConsoleSession.LoginAt(accounts, new LoginPort("console", portPassword, admitsAnonymous));
+    public static void Install(PetabridgeCmd console, Authenticator accounts, LoginPort port) =>
+        console.Login = ConsoleSession.LoginAt(accounts, port);
 
     public static void Secure(PetabridgeCmd console, ListenerTls tls, bool isRequired) =>
         console.Tls = new ConsoleTls(tls.OptionsWithoutClientCertificate, isRequired);

@@ -28,6 +28,11 @@ internal static class ConsoleListener
     public static string PasswordOf(Config settings, ListenerSettings listeners) =>
         ConsoleSection.PasswordIn(settings) is { Length: > 0 } own ? own : listeners.Resp.Password;
 
+    /// <summary>Whether the console has a password of its own, in either of the sections that it reads.</summary>
+    public static bool HasPassword(SettingsReader reader) =>
+        !string.IsNullOrEmpty(reader.OfTheRuntime($"{Section}.password"))
+        || !string.IsNullOrEmpty(reader.OfTheRuntime($"{ConsoleSection.Usual}.password"));
+
     /// <summary>
     /// Registers the actor system's palettes. Call it before any peer connects, so that the console sees every association.
     /// </summary>
@@ -59,7 +64,7 @@ internal static class ConsoleListener
         console.RegisterCommandPalette(new KvPalette(node, address));
         console.RegisterCommandPalette(new JournalPalette(spaces));
         var password = PasswordOf(system.Settings.Config, listeners);
-        ConsoleAccounts.Install(console, node.Accounts, password, admitsAnonymous: !listeners.ProtectsConsole);
+        ConsoleAccounts.Install(console, node.Accounts, listeners.ConsoleLogin(password));
         if (tls is not null) ConsoleAccounts.Secure(console, tls, isRequired: listeners.ProtectsConsole);
         console.Start();
     }

@@ -28,6 +28,7 @@ internal sealed class ConsoleSession(AuditLog audit, Caller caller, Login login)
             : await accounts.LogIn(client, user, Encoding.UTF8.GetBytes(password));
         if (result.Login is { } accepted) return (new ConsoleSession(accounts.Audit, client, accepted), "");
         if (user.Length > 0 || result.IsTemporary) return (null, result.Message);
+        if (port.Advice is not null) return (null, port.Explain("The login has failed. Nothing was done."));
         var problem = password.Length == 0 ? "The console needs a password" : "The password is wrong";
         return (null, $"{problem}. Nothing was done. Set KV_CONSOLE_PASSWORD to the password of the Redis port, or to "
             + $"{ConsoleSection.Name}.password if the node has that setting. To use an account, name it in KV_USER.");

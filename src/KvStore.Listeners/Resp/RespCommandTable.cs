@@ -31,13 +31,12 @@ internal sealed class RespCommandTable(IEnumerable<RespCommandInfo> commands, Co
     public RespReply.Error? Refusal(RespCommandInfo? info, RespCommand command, RespSession session) =>
         info is null ? Unknown(command)
             : !info.Takes(command.Arguments.Count + 1) ? RespArguments.WrongNumber(command.Name)
-            : !session.IsAuthenticated && !info.Has(CommandFlags.BeforeAuthentication) ? NoAuthentication
+            : !session.IsAuthenticated && !info.Has(CommandFlags.BeforeAuthentication)
+                ? session.Login.NoAuthentication("Authentication required.")
             : guard.Refusal(info, command, session) is { } denied ? denied
             : session.IsInSubscribedMode && !IsForSubscribers(info) ? NotForSubscribers(info, command, session)
             : session.IsMonitor && (info.IsWrite || info.Has(CommandFlags.Reads)) ? NotForMonitors
             : session.Slots?.Redirect(info, command.Arguments, isInTransaction: session.Transaction is not null);
-
-    private static readonly RespReply.Error NoAuthentication = new("NOAUTH", "Authentication required.");
 
     private static readonly RespReply.Error NotForMonitors = new("ERR", "Replica can't interact with the keyspace");
 

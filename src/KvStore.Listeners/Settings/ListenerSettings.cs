@@ -3,6 +3,7 @@ using System.Net;
 using KvStore.Core.Accounts;
 using KvStore.Core.Identity;
 using KvStore.Listeners.Palettes;
+using KvStore.Node.Accounts;
 using KvStore.Node.Settings;
 using KvStore.Transport;
 
@@ -10,7 +11,8 @@ namespace KvStore.Listeners.Settings;
 
 /// <summary>
 /// Section <c>kv-store.listeners</c>: the listeners for clients.
-/// <para>Invariant: a listener that is not on loopback has TLS and authentication, unless the operator has opted out.</para>
+/// <para>Invariants: (1) a listener that is not on loopback has TLS and authentication, unless the operator has opted out;
+/// (2) once any listener has a password, none admits a client that does not log in.</para>
 /// </summary>
 /// <param name="Resp">The Redis listener.</param>
 /// <param name="Http">The HTTP listener.</param>
@@ -33,6 +35,12 @@ internal sealed record ListenerSettings(RespListenerSettings Resp, HttpListenerS
 
     /// <summary>Whether console clients on other machines need TLS and a password.</summary>
     public bool ProtectsConsole { get; init; }
+
+    /// <summary>Whether any listener has a password.</summary>
+    public bool HasPassword { get; private init; }
+
+    /// <summary>Whether the console admits no client that does not log in, even from this machine.</summary>
+    public bool ConsoleNeedsLogin { get; private init; }
 
     /// <summary>The idle time before TCP keepalive probes; zero for none.</summary>
     public TimeSpan KeepAlive { get; init; } = TcpKeepAlive.Default;
@@ -59,7 +67,9 @@ internal sealed record ListenerSettings(RespListenerSettings Resp, HttpListenerS
             Public = Public(reader, httpApi),
         };
         var isInsecure = reader.Flag(Escape);
-        var dynamoDb = ReadDynamoDb(reader, hasPassword: resp.Password.Length + http.Password.Length > 0, isInsecure);
+        var hasConsole = reader.Flag($"{Section}.console.enabled");
+        var hasPassword = resp.Password.Length + http.Password.Length > 0 || (hasConsole && ConsoleListener.HasPassword(reader));
+        var dynamoDb = ReadDynamoDb(reader, hasPassword, isInsecure);
         List<(string Section, IPEndPoint Endpoint, string? UnsetSecret)> listeners =
         [
             (respListener, resp.Endpoint, resp.Password.Length == 0 ? $"{respListener}.password" : null),
@@ -70,15 +80,16 @@ internal sealed record ListenerSettings(RespListenerSettings Resp, HttpListenerS
         var exposed = new List<string>();
         foreach (var (section, endpoint, unsetSecret) in listeners)
         {
-            if (IPAddress.IsLoopback(endpoint.Address) || Missing(reader, unsetSecret) is not { Length: > 0 } missing)
-                continue;
+            // Another port's password closes this one too, so the warning must not call it open.
+            var missing = Missing(reader, isInsecure && hasPassword ? null : unsetSecret);
+            if (IPAddress.IsLoopback(endpoint.Address) || missing.Length == 0) continue;
             if (isInsecure) exposed.Add($"{section} ({endpoint}): {missing}");
             else
                 reader.Mistake($"{section}.host",
                     $"{endpoint.Address} is not loopback, and this port has {missing}. Set that, or use 127.0.0.1 or ::1. "
                     + $"If a firewall or a private network keeps others out, you can set {Escape} = on");
         }
-        var console = reader.Flag($"{Section}.console.enabled") ? Endpoint(reader, ConsoleListener.Section) : null;
+        var console = hasConsole ? Endpoint(reader, ConsoleListener.Section) : null;
         var isConsoleOutside = console is not null && !IPAddress.IsLoopback(console.Address);
         if (isConsoleOutside && isInsecure) exposed.Add($"{ConsoleListener.Section} ({console}): no TLS is required");
         else if (isConsoleOutside) CheckConsole(reader, console!.Address, resp.Password);
@@ -86,15 +97,34 @@ internal sealed record ListenerSettings(RespListenerSettings Resp, HttpListenerS
         if (resp.Cluster is { } cluster) ports.Add(($"{respListener}.cluster.port", cluster));
         CheckPorts(reader, ports);
         var keepAlive = reader.Duration(TcpKeepAlive.Setting, TimeSpan.Zero, TcpKeepAlive.Max);
+        var protectsConsole = isConsoleOutside && !isInsecure;
         return new ListenerSettings(resp, http, console)
         {
             DynamoDb = dynamoDb,
             Exposed = exposed,
             KeepAlive = keepAlive,
             RemotingPublic = Public(reader, $"{Section}.remoting"),
-            ProtectsConsole = isConsoleOutside && !isInsecure,
+            ProtectsConsole = protectsConsole,
+            HasPassword = hasPassword,
+            // The console checks no client certificates, so it would be a way around them.
+            ConsoleNeedsLogin = hasPassword || protectsConsole || TlsSettings.AsksClientsIn(reader),
         };
     }
+
+    public LoginPort RespLogin() => LoginAt("redis", $"{Section}.resp", Resp.Password, HasPassword);
+
+    public LoginPort HttpLogin() => LoginAt("http", $"{Section}.http", Http.Password, HasPassword);
+
+    public LoginPort ConsoleLogin(string password) => LoginAt("console", ConsoleListener.Section, password, ConsoleNeedsLogin);
+
+    private static LoginPort LoginAt(string name, string section, string password, bool needsLogin) =>
+        new(name, password, admitsAnonymous: !needsLogin)
+        {
+            Advice = needsLogin && password.Length == 0
+                ? "This port has no password of its own, but requires a login because another port does. "
+                    + $"Log in with an account, or set {section}.password and restart the node."
+                : null,
+        };
 
     /// <summary>Rejects a console outside loopback that lacks TLS or a password. It checks no client certificates.</summary>
     private static void CheckConsole(SettingsReader reader, IPAddress address, string redisPassword)

@@ -191,6 +191,6 @@ public sealed class AccountCommandsSpec(AccountCommandsSpec.OpenNode node) : ICl
         }
 
         internal OpenNode(string setting) =>
-            Settings = ["kv-store.listeners.http.password=\"\"", setting];
+            Settings = ["kv-store.listeners.http.password=\"\"", "kv-store.listeners.resp.password=\"\"", setting];
     }
 }

@@ -40,7 +40,6 @@ public sealed class CacheRestoreSpec(AccountCommandsSpec.OpenNode node) : IClass
     private string Ask(string bucket, params string[] command)
     {
         using var redis = new RawRedis(node.RedisPort);
-        redis.Ask("AUTH", AccountsFixture.PortPassword);
         Assert.Equal("+OK\r\n", redis.Ask("KV.USE", bucket));
         return redis.Ask(command).TrimEnd();
     }

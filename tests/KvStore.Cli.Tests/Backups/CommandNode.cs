@@ -67,7 +67,6 @@ internal sealed class CommandNode(AccountCommandsSpec.OpenNode node) : IAsyncDis
     public string Send(string bucket, params string[] command)
     {
         using var redis = new RawRedis(node.RedisPort);
-        redis.Ask("AUTH", AccountsFixture.PortPassword);
         Assert.Equal("+OK\r\n", redis.Ask("KV.USE", bucket));
         return redis.Ask(command).TrimEnd();
     }

@@ -14,7 +14,6 @@ public sealed class ForeignRecordsSpec(AccountCommandsSpec.OpenNode node) : ICla
     public async Task The_libraries_are_restored_and_the_other_keys_are_reported()
     {
         using var redis = new RawRedis(node.RedisPort);
-        redis.Ask("AUTH", AccountsFixture.PortPassword);
         redis.Ask("FUNCTION", "LOAD", "#!lua name=lib\nredis.register_function('one', function() return 1 end)");
         var key = new BucketKey(FunctionBucket.Name, Key.Of("foreign"));
         await node.Spaces.Gateway.RunInternal(key, new Invocation("INCR", [key.Key.Memory]), default);

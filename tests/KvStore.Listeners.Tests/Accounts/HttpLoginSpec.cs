@@ -6,6 +6,7 @@ using KvStore.Core.Accounts;
 using KvStore.Core.Identity;
 using KvStore.Listeners.Http;
 using KvStore.Node;
+using KvStore.Node.Accounts;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Routing;
 using Microsoft.AspNetCore.Routing.Patterns;
@@ -192,7 +193,7 @@ public sealed class HttpLoginSpec(AccountsFixture node) : IClassFixture<Accounts
         RequestDelegate route = _ => throw new InvalidOperationException("The route has run.");
         context.SetEndpoint(
             new RouteEndpoint(route, RoutePatternFactory.Parse("/new"), 0, rule is null ? new() : new(rule), displayName: null));
-        await new AccessMiddleware(node.Node.Accounts, AccountsFixture.PortPassword).Check(context, route);
+        await new AccessMiddleware(node.Node.Accounts, new LoginPort("http", AccountsFixture.PortPassword)).Check(context, route);
         return context.Response;
     }
 }

@@ -130,7 +130,7 @@ public sealed class RemovalPropertySpec(OpenDefaultSpec.OpenNode node) : IClassF
         var context = new DefaultHttpContext { Connection = { ClientCertificate = caller.Certificate } };
         if (user is not null)
             context.Request.Headers.Authorization = $"{new BasicCredentials(user, Encoding.UTF8.GetBytes(user)).ToHeader()}";
-        return new HttpLogins(accounts, portPassword: "").LogIn(context).AsTask();
+        return new HttpLogins(accounts, new LoginPort("http", password: "")).LogIn(context).AsTask();
     }
 
     private static async Task<LoginResult> WithoutKey(Authenticator accounts, Caller caller)

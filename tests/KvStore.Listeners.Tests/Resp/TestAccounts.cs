@@ -20,7 +20,7 @@ internal static class TestAccounts
         var audit = new AuditLog(new MemoryFileSystem(), "/audit", Time, NoLogger.Instance);
         var authenticator = new Authenticator(DefaultAccountMode.Auto, clusterSecret: "", Time, audit);
         authenticator.OnCatalogue(AccountCatalogue.Empty);
-        return new RespAccounts(authenticator, new AccountChanges(ActorRefs.Nobody), password: "");
+        return new RespAccounts(authenticator, new AccountChanges(ActorRefs.Nobody), new LoginPort("redis", password: ""));
     }
 
     /// <summary>Returns a connection that has logged in as <c>default</c>.</summary>

@@ -8,6 +8,7 @@ using KvStore.Listeners.Resp.Slots;
 using KvStore.Listeners.Runtime;
 using KvStore.Listeners.Security;
 using KvStore.Node;
+using KvStore.Node.Accounts;
 using KvStore.Simulator.Machines;
 using KvStore.Simulator.Runtime;
 using KvStore.Simulator.Worlds;
@@ -51,7 +52,9 @@ internal sealed class SimulatedListener : PipeScheduler, IWorkQueue
     private RespConnectionHandler Handler => field ??= new RespConnectionHandler(
         new RespListener(
             Spaces, Connections,
-            new RespAccounts(_node.Accounts, new AccountChanges(_node.RingOwner), password: "", Spaces.Gateway.Time), () => [])
+            new RespAccounts(
+                _node.Accounts, new AccountChanges(_node.RingOwner), new LoginPort("redis", ""), Spaces.Gateway.Time),
+            () => [])
         {
             Failover = _failover,
             MaySetMaxMemory = MaySetMaxMemory,

@@ -10,16 +10,11 @@ namespace KvStore.Listeners.Resp.Accounts;
 /// <summary>The node's accounts as the Redis ports use them. Thread-safe.</summary>
 /// <param name="authenticator">Checks credentials.</param>
 /// <param name="changes">Changes accounts.</param>
-/// <param name="password">The ports' own password; empty for none.</param>
+/// <param name="port">How the ports admit the account <c>default</c>.</param>
 /// <param name="time">Dates the denials; null for the machine's clock.</param>
 internal sealed class RespAccounts(
-    Authenticator authenticator, AccountChanges changes, string password, TimeProvider? time = null)
+    Authenticator authenticator, AccountChanges changes, LoginPort port, TimeProvider? time = null)
 {
-    private static readonly RespReply.Error WrongPassword =
-        new("WRONGPASS", "invalid username-password pair or user is disabled.");
-
-    private readonly LoginPort _port = new("redis", password);
-
     public AccountCatalogue Catalogue => authenticator.Catalogue;
 
     public PasswordHasher Hasher => authenticator.Hasher;
@@ -30,9 +25,9 @@ internal sealed class RespAccounts(
 
     public AclLog Denials { get; } = new(time ?? ListenerRuntime.Machine.Time);
 
-    public bool DefaultNeedsLogin => _port.HasPassword || Catalogue.DefaultNeedsLogin;
+    public bool DefaultNeedsLogin => !port.AdmitsAnonymous || Catalogue.DefaultNeedsLogin;
 
-    public Caller CallerAt(EndPoint? remote, X509Certificate2? certificate) => new(_port, remote, certificate);
+    public Caller CallerAt(EndPoint? remote, X509Certificate2? certificate) => new(port, remote, certificate);
 
     /// <summary>
     /// Gives a new or reset connection the login that needs no password, if there is one. Returns an error if the node cannot
@@ -56,10 +51,10 @@ internal sealed class RespAccounts(
         return (null, ErrorOf(result));
     }
 
-    private static RespReply.Error ErrorOf(LoginResult result) => result.Failure switch
+    private RespReply.Error ErrorOf(LoginResult result) => result.Failure switch
     {
         LoginFailure.Unconfirmed => new RespReply.Error("LOADING", result.Message),
         LoginFailure.Throttled => new RespReply.Error("TRYAGAIN", result.Message),
-        _ => WrongPassword,
+        _ => new RespReply.Error("WRONGPASS", port.Explain("invalid username-password pair or user is disabled.")),
     };
 }

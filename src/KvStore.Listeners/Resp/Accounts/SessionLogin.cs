@@ -19,6 +19,9 @@ internal sealed class SessionLogin(Action close)
     /// <summary>Null until the connection is served.</summary>
     public Caller? Caller { get; set; }
 
+    /// <summary>Returns the error for a client that has not logged in.</summary>
+    public RespReply.Error NoAuthentication(string message) => new("NOAUTH", Caller?.Port.Explain(message) ?? message);
+
     /// <summary>Null while the connection is not authenticated.</summary>
     public Login? Current => _current;
 

@@ -73,7 +73,7 @@ internal static class ConnectionCommands
         }
         if (login is null)
         {
-            return new RespReply.Error("NOAUTH",
+            return session.Login.NoAuthentication(
                 "HELLO must be called with the client already authenticated, otherwise the HELLO <proto> AUTH <user> <pass> "
                 + "option can be used to authenticate the client and select the RESP protocol version at the same time");
         }

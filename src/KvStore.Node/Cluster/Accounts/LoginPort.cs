@@ -17,6 +17,12 @@ internal sealed class LoginPort(string name, string password, bool admitsAnonymo
 
     public bool AdmitsAnonymous => admitsAnonymous && !HasPassword;
 
+    /// <summary>Tells a refused client what to set, if the port needs a login but has no password; otherwise null.</summary>
+    public string? Advice { get; init; }
+
+    /// <summary>Returns the message of a refusal, followed by the <see cref="Advice"/>.</summary>
+    public string Explain(string refusal) => Advice is null ? refusal : $"{refusal} {Advice}";
+
     /// <summary>Compares digests in constant time, so that timing reveals neither the length nor the first difference.</summary>
     public bool Matches(ReadOnlySpan<byte> given) =>
         _digest is not null && CryptographicOperations.FixedTimeEquals(DigestOf(given), _digest);
