@@ -38,7 +38,7 @@ internal static class ClientListener
         var failures = PortFailures.Get(system);
         var sender = ClientSender.Of(system, coordinators.Address, node.Admission, node.RequestMemory);
         var ports = node.Requests.Ports;
-        var admission = node.Clients = new ClientLogins(node.Accounts, coordinator, NewQueue, ports, node.Settings.HttpPassword);
+        var admission = node.Clients = new ClientLogins(node.Accounts, coordinator, NewQueue, ports, node.Settings);
         ExpireUnanswered(system, ports);
         var clock = NodeClock.Get(system);
         InProcessNode.Of(system).Clock = () => clock.Now;

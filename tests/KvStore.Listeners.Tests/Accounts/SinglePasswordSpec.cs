@@ -25,6 +25,15 @@ public sealed class SinglePasswordSpec : IAsyncLifetime
     }
 
     [Fact]
+    public async Task A_password_at_the_Redis_port_closes_the_remoting_port()
+    {
+        await Start($"{Http}=\"\"");
+        await using var program = new TextClient(_node);
+
+        Assert.StartsWith("NOAUTH ", await program.Ask("put text 1"), StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task A_password_at_the_HTTP_port_closes_the_Redis_ports_and_the_console()
     {
         await Start($"{Resp}=\"\"");

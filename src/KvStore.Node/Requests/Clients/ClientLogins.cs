@@ -3,6 +3,7 @@ using Akka.Actor;
 using KvStore.Client.Connection;
 using KvStore.Node.Accounts;
 using KvStore.Node.Calls;
+using KvStore.Node.Settings;
 using KvStore.Transport.Connections;
 using KvStore.Transport.Tls;
 using KvStore.Wire;
@@ -11,22 +12,22 @@ namespace KvStore.Node.Clients;
 
 /// <summary>
 /// Logs in the clients of the remoting port. A client that gives no password has all rights if it has a node certificate, and the
-/// rights of its certificate's account if it has another. Without TLS it is <c>default</c>, unless the HTTP port has a password.
-/// Thread-safe.
+/// rights of its certificate's account if it has another. Without TLS it is <c>default</c>, unless the Redis or HTTP port has a
+/// password. Thread-safe.
 /// </summary>
 /// <param name="accounts">Checks the credentials.</param>
 /// <param name="coordinator">The actor that runs the requests.</param>
 /// <param name="newQueue">Returns the queue in which one client's requests wait for their turns.</param>
 /// <param name="requests">Counts the outcomes of the requests that it forwards.</param>
-/// <param name="plainPassword">The password of <c>default</c> without TLS; empty for none.</param>
+/// <param name="settings">Has the passwords that apply without TLS.</param>
 internal sealed class ClientLogins(
-    Authenticator accounts, IActorRef coordinator, Func<ClientQueue> newQueue, PortRequests requests, string plainPassword)
+    Authenticator accounts, IActorRef coordinator, Func<ClientQueue> newQueue, PortRequests requests, NodeSettings settings)
 {
     public const string PortName = "remoting";
 
     private static readonly LoginPort Closed = new(PortName, "", admitsAnonymous: false);
 
-    private readonly LoginPort _plain = new(PortName, plainPassword);
+    private readonly LoginPort _plain = new(PortName, settings.HttpPassword, admitsAnonymous: !settings.HasRedisPassword);
 
     /// <summary>The password of <c>default</c> with TLS. Set when the HTTP port opens.</summary>
     public HttpPortPassword? HttpPassword { get; set; }

@@ -42,6 +42,8 @@ public sealed record NodeSettings(
     /// <summary>The remoting port needs it before the HTTP port opens, or it would admit clients without it meanwhile.</summary>
     internal string HttpPassword { get; init; } = "";
 
+    internal bool HasRedisPassword { get; init; }
+
     internal int MinPasswordLength { get; init; } = PasswordHash.MinPasswordBytes;
 
     /// <summary>
@@ -80,6 +82,7 @@ public sealed record NodeSettings(
             KeyspaceEvents = ReadKeyspaceEvents(reader),
             DefaultAccount = ReadDefaultAccount(reader),
             HttpPassword = reader.Verbatim("kv-store.listeners.http.password"),
+            HasRedisPassword = reader.Verbatim("kv-store.listeners.resp.password").Length > 0,
             MinPasswordLength = reader.Int(PasswordHash.MinLengthSetting, 0, 32),
             Links = LinkSettings.Read(reader, memory),
             Hints = HintSettings.Read(reader, memory),
