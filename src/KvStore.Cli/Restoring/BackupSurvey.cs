@@ -54,9 +54,6 @@ internal sealed class BackupSurvey(MergedBackup backup, RestoreSelection selecti
         return _volumes[bucket];
     }
 
-    /// <summary>Whether the backup has no value of a key or table that was selected by its name.</summary>
-    public bool LacksNamedKeys => _missing.Count > 0;
-
     public IEnumerable<string> Warnings()
     {
         foreach (var damage in _damage.Values) yield return $"{damage}. Its unreadable parts are skipped.";

@@ -98,7 +98,7 @@ internal sealed class RestoreRun(SavedCluster saved, TargetCluster target, Resto
         var outcomes = await WriteOrExplain(plan, parts, backup, survey);
         var exitCode = await accounts.Run();
         report.Done(outcomes, Stopwatch.GetElapsedTime(began));
-        return survey.LacksNamedKeys ? ExitCode.Unknown : exitCode;
+        return exitCode;
     }
 
     /// <summary>A script that restores at every start must not add old values to a cache that is in use by now.</summary>

@@ -75,18 +75,6 @@ public sealed class IncompleteBackupSpec
     }
 
     [Fact]
-    public async Task A_restore_is_incomplete_if_the_backup_lacks_a_named_key()
-    {
-        await using var node = await CommandNode.Start();
-        node.Ask("default", "SET saved 1");
-        await node.Kv($"backup {node.PathOf("backups")}");
-        node.Ask("default", "DEL saved");
-
-        await node.Kv($"restore {node.PathOf("backups")} --key saved --key mistyped --yes", ExitCode.Unknown);
-        Assert.Equal(":1", node.Ask("default", "EXISTS saved"));
-    }
-
-    [Fact]
     public async Task An_RDB_export_of_all_keys_is_incomplete_without_those_of_a_named_bucket()
     {
         await using var node = await CommandNode.Start();
