@@ -1,3 +1,4 @@
+using KvStore.Commands.Transactions;
 using KvStore.Core.Calls;
 
 namespace KvStore.Commands.Copies;
@@ -7,6 +8,10 @@ internal readonly record struct CopyPart(ReadOnlyMemory<byte> Key, Invocation Co
 {
     /// <summary>The number of keys that it reserves or checks.</summary>
     public int KeyCount { get; init; }
+
+    /// <summary>Returns a part that names colocated keys, and changes none.</summary>
+    public static CopyPart Holding(ReadOnlyMemory<byte>[] keys) =>
+        new(keys[0], Transaction.Of([], [new Invocation("EXISTS", [.. keys])])) { KeyCount = keys.Length };
 
     /// <summary>Divides parts into pieces of a limited number of keys, because their leaders need memory for each key.</summary>
     public static IEnumerable<List<CopyPart>> InPieces(List<CopyPart> parts)

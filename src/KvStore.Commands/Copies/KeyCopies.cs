@@ -14,12 +14,13 @@ internal sealed class KeyCopies(Func<ReadOnlyMemory<byte>, PartitionId> partitio
 
     private readonly Dictionary<ReadOnlyMemory<byte>, KeyCopy> _copies = new(BytesComparer.Instance);
     private readonly HashSet<KeyCopy> _wanted = [];
+    private readonly HashSet<ReadOnlyMemory<byte>> _held = new(BytesComparer.Instance);
 
     /// <summary>The rest of the present round, in pieces that are each fetched at once.</summary>
     private readonly Queue<KeyCopy[]> _pieces = new();
     private long _nameBytes;
 
-    /// <summary>The results of KEYS and SCAN, which outlast the attempt. Null if keys cannot be listed.</summary>
+    /// <summary>The results of KEYS and SCAN, which may outlast the attempt. Null if keys cannot be listed.</summary>
     public KeyListings? Listings { get; init; }
 
     /// <summary>Whether a leader may run a release that refuses a part of more than <see cref="BatchLimits.MaxKeys"/>.</summary>
@@ -63,6 +64,8 @@ internal sealed class KeyCopies(Func<ReadOnlyMemory<byte>, PartitionId> partitio
 
     private bool HasTooManyKeys => Count > BatchLimits.MaxUsedKeys || _nameBytes > KeyLimits.MaxNameBytes;
 
+    public bool Contains(ReadOnlyMemory<byte> key) => _copies.ContainsKey(key);
+
     /// <summary>Returns a key's value if it has been fetched, and otherwise null.</summary>
     public KeyValue? Peek(ReadOnlyMemory<byte> key) =>
         _copies.GetValueOrDefault(key) is { IsFetched: true } copy ? copy.Value : null;
@@ -78,22 +81,22 @@ internal sealed class KeyCopies(Func<ReadOnlyMemory<byte>, PartitionId> partitio
         return copy;
     }
 
-    public IEnumerable<IGrouping<PartitionId, KeyCopy>> ByPartition(IEnumerable<KeyCopy> copies)
+    public IEnumerable<IGrouping<PartitionId, KeyCopy>> ByPartition(IEnumerable<KeyCopy> copies) =>
+        InOrder(copies.GroupBy(copy => partitionOf(copy.Name)));
+
+    /// <summary>Adds all keys and some others to those that are held, and returns the parts that have gained a key.</summary>
+    public List<CopyPart> NewHolds(IEnumerable<ReadOnlyMemory<byte>> others)
     {
-        var parts = copies.GroupBy(copy => partitionOf(copy.Name));
-        // So many keys are reserved in pieces, and a transaction may wait only for partitions below those that it holds.
-        return Count > BatchLimits.MaxKeys ? parts.OrderByDescending(static part => part.Key.Value) : parts;
+        HashSet<PartitionId> grown = [];
+        foreach (var key in Names.Concat(others))
+        {
+            if (_held.Add(key)) grown.Add(partitionOf(key));
+        }
+        return Holds().FindAll(part => grown.Contains(partitionOf(part.Key)));
     }
 
-    /// <summary>Returns the parts that name all keys and change none.</summary>
-    public List<CopyPart> Holds() =>
-    [
-        .. ByPartition(_copies.Values).Select(part => new CopyPart(
-            part.First().Name, Transaction.Of([], [new Invocation("EXISTS", [.. part.Select(copy => copy.Name)])]))
-        {
-            KeyCount = part.Count(),
-        }),
-    ];
+    /// <summary>Returns the parts that name all held keys and change none.</summary>
+    public List<CopyPart> Holds() => [.. InOrder(_held.GroupBy(partitionOf)).Select(part => CopyPart.Holding([.. part]))];
 
     /// <summary>
     /// Returns the parts that fetch the next piece of what is missing, so that the limit on bytes is checked before all keys are
@@ -130,4 +133,8 @@ internal sealed class KeyCopies(Func<ReadOnlyMemory<byte>, PartitionId> partitio
         if (_pieces.Count == 0) Rounds++;
         return true;
     }
+
+    /// <summary>Many keys are reserved in pieces, and a transaction may wait only for partitions below those it holds.</summary>
+    private IEnumerable<IGrouping<PartitionId, T>> InOrder<T>(IEnumerable<IGrouping<PartitionId, T>> parts) =>
+        Count > BatchLimits.MaxKeys ? parts.OrderByDescending(static part => part.Key.Value) : parts;
 }

@@ -31,6 +31,12 @@ internal sealed class KeyListings(Func<ReadOnlyMemory<byte>, ScanPosition> posit
     /// <summary>The listings that scripts have missed.</summary>
     public IReadOnlyList<ListingRequest> Wanted => _wanted;
 
+    /// <summary>Whether no listing has been made.</summary>
+    public bool IsEmpty => _ranges.Count == 0;
+
+    /// <summary>The listed keys that scripts have received. A range may have more, because SCAN reads ahead.</summary>
+    public HashSet<ReadOnlyMemory<byte>> Shown { get; } = new(BytesComparer.Instance);
+
     public long MemoryBytes => _nameBytes + ((long)_keys * KeyBytes);
 
     /// <summary>Whether listing must stop. The last page may have exceeded the limit.</summary>
@@ -76,6 +82,17 @@ internal sealed class KeyListings(Func<ReadOnlyMemory<byte>, ScanPosition> posit
         _wanted.Remove(request);
         _ranges.Add(new ListedRange(request, [.. keys.OrderBy(static key => key.Position)], next));
     }
+
+    /// <summary>Returns an instance that wants the listings that this one has.</summary>
+    public KeyListings Repeated()
+    {
+        var repeated = new KeyListings(positionOf);
+        repeated._wanted.AddRange(_ranges.Select(static range => range.Request));
+        return repeated;
+    }
+
+    public bool HasSameKeysAs(KeyListings repeated) => _ranges.Count == repeated._ranges.Count
+        && _ranges.Zip(repeated._ranges).All(static pair => pair.First.HasSameKeysAs(pair.Second));
 
     private void Want(ListingRequest request)
     {

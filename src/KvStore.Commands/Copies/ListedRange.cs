@@ -10,6 +10,9 @@ internal sealed record ListedRange(ListingRequest Request, ScannedKey[] Keys, Sc
 {
     public bool Contains(ScanPosition position) => Request.From <= position && (Next is not { } end || position < end);
 
+    public bool HasSameKeysAs(ListedRange other) => Next == other.Next
+        && Keys.Select(static key => key.Name).SequenceEqual(other.Keys.Select(static key => key.Name), BytesComparer.Instance);
+
     /// <summary>Returns about <paramref name="count"/> keys from a position in the range, and the position after them.</summary>
     public (ArraySegment<ScannedKey> Keys, ScanPosition? Next) Page(ScanPosition from, int count)
     {

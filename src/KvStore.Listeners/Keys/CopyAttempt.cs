@@ -1,7 +1,6 @@
 using KvStore.Commands;
 using KvStore.Commands.Codecs;
 using KvStore.Commands.Copies;
-using KvStore.Commands.Transactions;
 using KvStore.Core.Calls;
 using KvStore.Core.Identity;
 using KvStore.Core.Transactions;
@@ -19,7 +18,8 @@ namespace KvStore.Listeners.Keys;
 /// One owner; not thread-safe.
 /// </summary>
 internal sealed class CopyAttempt(
-    KeyValueGateway gateway, LocalEvaluations local, List<LaneCall> calls, KeyCopies copies, KeyListing listing) : IDisposable
+    KeyValueGateway gateway, LocalEvaluations local, List<LaneCall> calls, KeyCopies copies, KeyListing listing,
+    ListingIsolation isolation) : IDisposable
 {
     /// <summary>The total size of the large replies that MGETs may take from one attempt.</summary>
     private const int MaxSharedReplyBytes = 4 * 1024 * 1024;
@@ -30,6 +30,9 @@ internal sealed class CopyAttempt(
     /// <summary>Splits a group: a listing must not be older than the commands that precede its script.</summary>
     private static readonly Problem ListsInGroup = new("TRYAGAIN", "the script must run alone; nothing was changed, try again");
 
+    /// <summary>How often an attempt that holds keys checks the progress of its listing.</summary>
+    private static readonly TimeSpan ListingCheckInterval = TimeSpan.FromMilliseconds(50);
+
     private readonly OpenTransaction _transaction = new(gateway)
     {
         IsFetching = true,
@@ -37,7 +40,11 @@ internal sealed class CopyAttempt(
     };
 
     private readonly CopyMemory _memory = new(gateway);
-    private long _chargedBytes;
+    private long _chargedBytes, _heldAt;
+    private bool _isHolding;
+
+    /// <summary>Returns the bucket's listing lock.</summary>
+    public required Func<ReadOnlyMemory<byte>> ListingLock { get; init; }
 
     /// <summary>The time allowed for the command, not counting its listings.</summary>
     public TimeSpan Timeout => _transaction.Timeout;
@@ -56,8 +63,7 @@ internal sealed class CopyAttempt(
     public async Task<bool> Hold(BucketKey key)
     {
         ReplyMemory.Current = _memory;
-        var part = new CopyPart(key.Key.Memory, Transaction.Of([], [new Invocation("EXISTS", [key.Key.Memory])]));
-        return RepliesOf(await _transaction.Hold(Encode([part]))) is not null;
+        return await Prepare([CopyPart.Holding([key.Key.Memory])], isContended: true);
     }
 
     /// <summary>Returns the results of the calls that are committed, or null.</summary>
@@ -66,11 +72,14 @@ internal sealed class CopyAttempt(
     public async Task<List<CopyResult>?> Run(bool holds, Func<CommandContext> context)
     {
         ReplyMemory.Current = _memory;
+        var listingLock = isolation.TakesLock ? copies.Use(ListingLock()) : null;
         if (copies.Excess is { } excess) return Fail(excess);
         if (!Charge()) return null;
-        if (holds && copies.LacksKeys && !await Prepare(copies.Holds(), isContended: true)) return null;
+        if (holds && copies.LacksKeys && !await Prepare(isolation.FirstHolds(copies), isContended: true)) return null;
+        _heldAt = gateway.Time.GetTimestamp();
         var evaluation = new CopyEvaluation(calls.ConvertAll(call => (call.Command, call.Invocation)), copies, IsLarge)
         {
+            Lock = listingLock,
             KeepsSlots = calls[0].Origin is { KeepsSlots: true },
             HasDefaultTtl = calls[0].Bucket.DefaultTtl is not null,
             Full = gateway.Sizes.Of(calls[0].Bucket)?.WhyFull is { } reason ? ReceivedCommand.FullError(reason) : null,
@@ -87,6 +96,7 @@ internal sealed class CopyAttempt(
             switch (await local.Run(() => Advance(evaluation, at)))
             {
                 case CopyStep.Commit commit:
+                    if (!await MayCommit(evaluation, commit)) return null;
                     _memory.IsServed = await Commit(commit, evaluation.Results);
                     return _memory.IsServed ? evaluation.Results : null;
                 case CopyStep.Refuse refuse:
@@ -120,8 +130,42 @@ internal sealed class CopyAttempt(
         calls[0].RunsAlone = true;
         calls[0].RunsLong = true;
         HasListed = true;
-        Problem = await new ScriptLister(listing, calls[0], listings).ListWanted();
-        return Problem is null;
+        var began = gateway.Time.GetTimestamp();
+        var lister = new ScriptLister(listing, calls[0], listings, gateway.Time);
+        var listed = lister.ListWanted();
+        var continues = isolation.TakesLock ? await HoldDuring(listed, lister) : !_isHolding;
+        if (!continues) _transaction.Abort();
+        Problem = await listed ?? Problem;
+        isolation.OnListed(gateway.Time.GetElapsedTime(began), lister.SlowestPage);
+        return continues && Problem is null;
+    }
+
+    /// <summary>Returns false if the attempt must release its keys, because the listing and a transaction may deadlock.</summary>
+    private async Task<bool> HoldDuring(Task listed, ScriptLister lister)
+    {
+        while (lister.WaitsFor < isolation.Patience)
+        {
+            if (gateway.Time.GetElapsedTime(_heldAt) >= ListingIsolation.RenewAfter)
+            {
+                if (isolation.UsesOnlyListedKeys || !await Prepare(copies.Holds(), isContended: false)) break;
+                _heldAt = gateway.Time.GetTimestamp();
+            }
+            await listed.WaitAsync(ListingCheckInterval, gateway.Time).IgnoringFailure();
+            if (listed.IsCompleted) return true;
+        }
+        isolation.OnInterrupted();
+        return false;
+    }
+
+    /// <summary>Returns false if the evaluation's listings may be out of date, or the attempt has failed.</summary>
+    private async Task<bool> MayCommit(CopyEvaluation evaluation, CopyStep.Commit commit)
+    {
+        var verdict = isolation.Judge(evaluation.Used, writes: commit.Writes.Count > 0, copies);
+        if (verdict != ListingVerdict.CommitIfUnchanged) return verdict == ListingVerdict.Commit;
+        // The lock's holder may already be ordered before a listed key, although its own new keys are not prepared yet.
+        if (RepliesOf(await _transaction.Read(Encode([CopyPart.Holding([ListingLock()])]))) is null) return false;
+        var repeated = isolation.Listings.Repeated();
+        return await List(repeated) && isolation.Listings.HasSameKeysAs(repeated);
     }
 
     /// <summary>Fetches what is missing, unless a limit is exceeded. Returns false if the attempt has failed.</summary>
@@ -131,6 +175,8 @@ internal sealed class CopyAttempt(
         {
             if (!Charge()) return false;
             if (!copies.LacksKeys) return true;
+            // Each new listing may have new keys, whose writers would otherwise starve the script.
+            if (isolation.TakesLock && !await Prepare(copies.NewHolds([]), isContended: true)) return false;
             var replies = RepliesOf(await _transaction.Read(Encode(copies.Fetches())));
             if (replies is null || !copies.TryAdd(replies)) return false;
         }
@@ -193,6 +239,7 @@ internal sealed class CopyAttempt(
         foreach (var piece in CopyPart.InPieces(parts))
         {
             if (RepliesOf(await _transaction.Hold(Encode(piece), isContended)) is null) return false;
+            _isHolding = true;
         }
         return true;
     }

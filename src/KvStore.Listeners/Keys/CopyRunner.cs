@@ -37,19 +37,24 @@ internal sealed class CopyRunner(KeyValueGateway gateway, Func<Ring> ring, Local
         // The writers that an MGET meets pass no gate.
         var gate = calls[0].Command is Transaction or ScatterCommand ? null : CopyGates.Of(name, calls[0].LikelyKeys);
         var holds = false;
-        var listings = new KeyListings(key => ScanPosition.Of(calls[0].Bucket.TokenOf(Key.Create(key))));
+        var isolation = new ListingIsolation(key => ScanPosition.Of(calls[0].Bucket.TokenOf(Key.Create(key))));
         var timeout = gateway.MaxBudget;
         while (isWaiting || gateway.Time.GetElapsedTime(began) < timeout)
         {
             var current = ring();
             var bucket = current.Buckets.Find(name) ?? calls[0].Bucket;
-            var copies = new KeyCopies(key => current.PartitionOf(bucket.TokenOf(Key.Create(key))))
+            PartitionId PartitionOf(ReadOnlyMemory<byte> key) => current.PartitionOf(bucket.TokenOf(Key.Create(key)));
+            isolation.BeginAttempt();
+            var copies = new KeyCopies(PartitionOf)
             {
-                Listings = listings,
+                Listings = isolation.Listings,
                 NeedsSmallParts = current.Level < ClusterVersion.V6,
                 FetchesSiblings = current.Level >= ClusterVersion.V7,
             };
-            using var attempt = new CopyAttempt(gateway, local, calls, copies, listing);
+            using var attempt = new CopyAttempt(gateway, local, calls, copies, listing, isolation)
+            {
+                ListingLock = () => ListingIsolation.LockOf(PartitionOf, current.PartitionCount),
+            };
             if (isWaiting)
             {
                 await attempt.Memory.WaitFor(needs);
@@ -60,16 +65,17 @@ internal sealed class CopyRunner(KeyValueGateway gateway, Func<Ring> ring, Local
             {
                 if (!holds && waits == 0) extend();
                 if (holds && gate is { } held) copies.Use(held.Key.Memory);
-                foreach (var key in declared.Concat(found)) copies.Use(key);
+                foreach (var key in declared.Concat(found.Where(isolation.ReservesEarly))) copies.Use(key);
                 if (await attempt.Run(holds, () => ContextOf(bucket)) is { } results) return Finish(calls, results);
             }
             needs = Math.Max(needs, attempt.Memory.Needs);
             isWaiting = attempt is { Memory.Needs: > 0, Problem.Code: "BUSY" } && ++waits <= MaxWaits;
             if (!isWaiting && attempt.Problem is { } problem) return Fail(calls, problem, attempt.Proposed);
-            if (!isWaiting && (gate is not { } contended || !_gates.OnConflict(contended))) holds = true;
+            if (isolation.HasListed) holds = true;
+            else if (!isWaiting && (gate is not { } contended || !_gates.OnConflict(contended))) holds = true;
             found = copies.Names;
             timeout = attempt.Timeout;
-            if (attempt.HasListed) began = gateway.Time.GetTimestamp();
+            if (attempt.HasListed && isolation.IsUntimed) began = gateway.Time.GetTimestamp();
         }
         return Fail(calls, Contended, proposed: 0);
     }

@@ -4,8 +4,15 @@ using KvStore.Core.Identity;
 namespace KvStore.Listeners.Keys;
 
 /// <summary>Makes the listings that a script has missed, as KEYS and SCAN do outside a script. One caller at a time.</summary>
-internal sealed class ScriptLister(KeyListing listing, LaneCall call, KeyListings listings)
+internal sealed class ScriptLister(KeyListing listing, LaneCall call, KeyListings listings, TimeProvider time)
 {
+    private long _advancedAt = time.GetTimestamp();
+
+    /// <summary>The time since the last page. It may be read while the listing runs.</summary>
+    public TimeSpan WaitsFor => time.GetElapsedTime(Volatile.Read(ref _advancedAt));
+
+    public TimeSpan SlowestPage { get; private set; }
+
     /// <summary>Returns the problem that has ended it, or null. At a limit, it leaves the listing wanted.</summary>
     public async Task<Problem?> ListWanted()
     {
@@ -50,6 +57,8 @@ internal sealed class ScriptLister(KeyListing listing, LaneCall call, KeyListing
 
     private void Collect(IReadOnlyList<Key> page, KeyFilter filter, List<ScannedKey> found)
     {
+        if (WaitsFor > SlowestPage) SlowestPage = WaitsFor;
+        Volatile.Write(ref _advancedAt, time.GetTimestamp());
         foreach (var key in page)
         {
             if (filter.Matches(key.Span)) found.Add(listings.Count(key.Memory));

@@ -27,6 +27,22 @@ public sealed class ScriptListingsSpec(RespNode node) : IClassFixture<RespNode>
     }
 
     [Theory]
+    [Trait("Run", "Release")]
+    [InlineData("default")]
+    [InlineData(RespNode.Strong)]
+    public void A_script_lists_under_the_lock_with_more_keys_than_one_piece_has(string bucket)
+    {
+        using var redis = new RawRedis(node.Port.Port);
+        redis.Ask("KV.USE", bucket);
+        foreach (var keys in Enumerable.Range(0, 10_000).Chunk(1000))
+            redis.Ask(["MSET", .. keys.SelectMany(i => (string[])[$"many:{i}", "1"])]);
+        var script = Keys + "for _, key in ipairs(list('many:*')) do redis.call('DEL', key) end "
+            + "return redis.call('INCR', 'runs')";
+        Assert.Equal(":1\r\n", redis.Ask("EVAL", script, "0"));
+        Assert.Equal("*0\r\n", redis.Ask("KEYS", "many:*"));
+    }
+
+    [Theory]
     [InlineData(Keys, "f")]
     [InlineData(Scan, "g")]
     public void A_listing_shows_the_changes_of_its_script(string list, string prefix)

@@ -1,0 +1,186 @@
+using KvStore.Simulator.Redis;
+using static KvStore.Simulator.Tests.Redis.RedisScript;
+
+namespace KvStore.Simulator.Tests.Atomicity;
+
+/// <summary>Scripts that call KEYS or SCAN are isolated from each other and from other writes.</summary>
+public sealed class ListingScriptsSpec
+{
+    private const string Keys = "local all = redis.call('KEYS', ARGV[1]) ";
+
+    private const string Scan = "local all, cursor = {}, '0' repeat "
+        + "local page = redis.call('SCAN', cursor, 'MATCH', ARGV[1]) cursor = page[1] "
+        + "for _, key in ipairs(page[2]) do all[#all + 1] = key end until cursor == '0' ";
+
+    private const string SetIfNone = "if #all > 0 then return 0 end redis.call('SET', ARGV[2], 1) return 1";
+
+    private const string Clear = "for _, key in ipairs(all) do redis.call('DEL', key) end return #all";
+
+    /// <summary>The number of moments during a script at which a competitor is tried.</summary>
+    private const int Moments = 8;
+
+    [Theory]
+    [InlineData(RedisCluster.Default, Keys + SetIfNone)]
+    [InlineData(RedisCluster.Strong, Keys + SetIfNone)]
+    [InlineData(RedisCluster.Default, Scan + SetIfNone)]
+    [InlineData(RedisCluster.Strong, Keys + "ARGV[2] = ARGV[2] .. redis.call('TIME')[2] " + SetIfNone)]
+    public void Exactly_one_script_takes_a_free_slot(string bucket, string script) => Run(async (_, cluster) =>
+    {
+        var clients = await Task.WhenAll(Enumerable.Range(0, 6).Select(client => cluster.Connect(client % 3, bucket)));
+
+        var replies = await Task.WhenAll(clients.Select((client, i) => client.Ask(Eval(script, $"slot:* slot:{i}:"))));
+
+        Assert.Equal([":0", ":0", ":0", ":0", ":0", ":1"], Sorted(replies));
+        Assert.Single((await cluster.Ask(bucket, "KEYS slot:*")).Texts);
+    });
+
+    [Theory]
+    [Trait("Run", "Release")]
+    [InlineData(RedisCluster.Default)]
+    [InlineData(RedisCluster.Strong)]
+    public void Only_one_script_deletes_its_key_if_another_must_remain(string bucket) => Run(async (_, cluster) =>
+    {
+        const string script = Keys + "if #all < 2 then return 0 end return redis.call('DEL', ARGV[2])";
+        await cluster.Ask(bucket, "MSET on:a 1 on:b 1");
+
+        var replies = await Task.WhenAll(
+            cluster.Ask(bucket, Eval(script, "on:* on:a")), cluster.Ask(bucket, Eval(script, "on:* on:b")));
+
+        Assert.Equal([":0", ":1"], Sorted(replies));
+    });
+
+    [Theory]
+    [Trait("Run", "Release")]
+    [InlineData(RedisCluster.Default)]
+    [InlineData(RedisCluster.Strong)]
+    public void A_script_does_not_miss_a_key_whose_creator_has_read_what_it_changes(string bucket) =>
+        Run(async (world, cluster) =>
+        {
+            const string enter = "if redis.call('GET', ARGV[1]) then return 0 end redis.call('SET', ARGV[2], 1) return 1";
+            var duration = await TimeOf(cluster, bucket, Eval(Keys + SetIfNone, "none:* closed"));
+            for (var i = 0; i < Moments; i++)
+            {
+                var closing = cluster.Ask(bucket, Eval(Keys + SetIfNone, $"guest{i}:* closed{i}"));
+                await world.Delay(duration * i / Moments);
+                var entering = cluster.Ask(bucket, Eval(enter, $"closed{i} guest{i}:a"));
+
+                Assert.Equal([":0", ":1"], Sorted(await Task.WhenAll(closing, entering)));
+            }
+        });
+
+    [Theory]
+    [Trait("Run", "Release")]
+    [InlineData(RedisCluster.Default, Clear)]
+    [InlineData(RedisCluster.Strong, Clear)]
+    [InlineData(RedisCluster.Default, "return #all")]
+    public void A_script_finds_a_key_that_is_renamed_meanwhile_once(string bucket, string script) => Run(async (world, cluster) =>
+    {
+        var duration = await TimeOf(cluster, bucket, "KEYS *");
+        for (var i = 0; i < Moments; i++)
+        {
+            var names = Enumerable.Range(0, 200).Select(number => $"cache{i}:{number}")
+                .OrderBy(name => PartitionOf(cluster, name)).ToList();
+            await cluster.Ask(bucket, $"SET {names[^1]} 1");
+            var client = await cluster.Connect(bucket: bucket);
+
+            var listing = cluster.Ask(bucket, Eval(Keys + script, $"cache{i}:*"));
+            await world.Delay(2 * duration * i / Moments);
+            await client.Ask($"RENAME {names[^1]} {names[0]}");
+
+            Assert.Equal(":1", $"{await listing}");
+        }
+    });
+
+    [Theory]
+    [Trait("Run", "Release")]
+    [InlineData(RedisCluster.Default)]
+    [InlineData(RedisCluster.Strong)]
+    public void Clearing_a_cache_takes_about_two_listings(string bucket) => Run(async (world, cluster) =>
+    {
+        await cluster.Ask(bucket, "MSET cache:a 1 cache:b 1 cache:c 1");
+        var listing = await TimeOf(cluster, bucket, "KEYS cache:*");
+
+        Assert.InRange(await world.Time(cluster.Ask(bucket, Eval(Keys + Clear, "cache:*"))), TimeSpan.Zero, 3 * listing);
+    });
+
+    [Theory]
+    [Trait("Run", "Release")]
+    [InlineData(RedisCluster.Default, Keys + Clear, false)]
+    [InlineData(RedisCluster.Strong, Scan + Clear, false)]
+    [InlineData(RedisCluster.Default, Keys + "redis.call('INCR', 'clears') " + Clear, false)]
+    [InlineData(RedisCluster.Strong, Keys + Clear, true)]
+    [InlineData(RedisCluster.Strong, Keys + "redis.call('INCR', 'clears') " + Clear, true)]
+    public void Scripts_clear_a_cache_to_which_clients_keep_adding(string bucket, string script, bool addsInTransactions) =>
+        Run(async (world, cluster) =>
+        {
+            await cluster.Ask(bucket, "MSET cache:a 1 cache:b 1 cache:hot 1");
+            await cluster.Ask(bucket, "KEYS *");
+            var added = 0;
+            var clear = Eval(script, "cache:*");
+            var clearing = Task.WhenAll(cluster.Ask(bucket, clear), cluster.Ask(bucket, clear));
+            var adding = Task.WhenAll(cluster.Repeat(clearing, bucket, Add), cluster.Repeat(clearing, bucket, Add));
+
+            Assert.InRange(await world.Time(clearing), TimeSpan.Zero, 3 * Second);
+
+            await adding;
+            Assert.Equal(":0", $"{await cluster.Ask(bucket, "EXISTS cache:a cache:b")}");
+
+            async Task Add(RedisConnection client)
+            {
+                added++;
+                await client.Expect(addsInTransactions ? $"MSET cache:hot 1 cache:{added} 1" : $"SET cache:{added} 1", "+OK");
+                await cluster.Think(5);
+            }
+        });
+
+    [Theory]
+    [Trait("Run", "Release")]
+    [InlineData(RedisCluster.Default)]
+    [InlineData(RedisCluster.Strong)]
+    public void A_script_gives_way_to_a_transaction_that_waits_for_its_key(string bucket) => Run(async (world, cluster) =>
+    {
+        var names = Enumerable.Range(0, 200).Select(number => $"k{number}").OrderBy(name => PartitionOf(cluster, name)).ToList();
+        var script = Eval(Keys + "return redis.call('INCR', ARGV[2])", $"none:* {names[0]}");
+        var duration = await TimeOf(cluster, bucket, script);
+        var client = await cluster.Connect(bucket: bucket);
+        for (var i = 0; i < Moments; i++)
+        {
+            var counting = cluster.Ask(bucket, script);
+            await world.Delay(duration * i / Moments);
+            client.Send("MULTI", $"INCR {names[0]}", $"INCR {names[^1]}", "EXEC");
+
+            Assert.InRange(await world.Time(Task.WhenAll(counting, client.Receive(4))), TimeSpan.Zero, Second);
+        }
+        await client.Expect($"INCR {names[0]}", $":{(2 * Moments) + 2}");
+    });
+
+    [Theory]
+    [Trait("Run", "Release")]
+    [InlineData(RedisCluster.Default)]
+    [InlineData(RedisCluster.Strong)]
+    public void A_script_succeeds_although_its_listing_outlasts_a_reservation(string bucket) => Run(async (world, cluster) =>
+    {
+        await cluster.Ask(bucket, "KEYS *");
+        world.Network.ExtraDelay = Second / 20;
+        const string script = Keys + "for i = 1, 3 do redis.call('KEYS', i) end " + SetIfNone;
+        Assert.InRange(4 * await world.Time(cluster.Ask(bucket, "KEYS *")), 4 * Second, TimeSpan.MaxValue);
+
+        Assert.Equal(":1", $"{await cluster.Ask(bucket, Eval(script, "slot:* slot:a"))}");
+    });
+
+    /// <summary>The connection splits a command at spaces.</summary>
+    private static string Eval(string script, string arguments) => $"EVAL {script.Replace(' ', '\t')} 0 {arguments}";
+
+    private static IEnumerable<string> Sorted(RedisReply[] replies) =>
+        replies.Select(reply => $"{reply}").Order(StringComparer.Ordinal);
+
+    private static int PartitionOf(RedisCluster cluster, string key) =>
+        cluster.Nodes.Ring(0)!.PartitionOf(CrossPartitionSession.KeyOf(key)).Value;
+
+    /// <summary>The first listing elects the leaders, and is not timed.</summary>
+    private static async Task<TimeSpan> TimeOf(RedisCluster cluster, string bucket, string command)
+    {
+        await cluster.Ask(bucket, "KEYS *");
+        return await cluster.World.Time(cluster.Ask(bucket, command));
+    }
+}
