@@ -142,8 +142,8 @@ internal static class NodeProtocol
     public sealed record HintQuota(NodeId From, int Hints, long Bytes) : IWireMessage;
 
     /// <summary>
-    /// Reports that the sender held hints for a primary too long and delivered them to the receiver instead. The receiver must
-    /// compare the partition with that primary when it returns. The reply is <see cref="RangeMarked"/>.
+    /// Reports that a primary will not get a hint of the sender. The receiver must compare the partition with that primary when
+    /// it returns, or with the others if it is that primary. The reply is <see cref="RangeMarked"/>.
     /// </summary>
     public sealed record RangeDirty(NodeId From, NodeId Primary, PartitionId Partition) : IWireMessage;
 

@@ -5,6 +5,7 @@ using KvStore.Core.Placement;
 using KvStore.Node.AntiEntropy;
 using KvStore.Node.Hints;
 using KvStore.Node.RingOwner;
+using KvStore.Simulator.Machines;
 using KvStore.Simulator.Objects;
 using KvStore.Simulator.Redis;
 using KvStore.Simulator.Tests.Redis;
@@ -156,6 +157,38 @@ public sealed class SafetyVerdictSpec
         await UntilAllSaySafe(world, nodes);
 
         Assert.All(primaries, primary => Assert.Equal(1, nodes.Node(primary)!.Keys));
+    });
+
+    [Fact]
+    public void A_primary_fetches_the_writes_whose_copies_a_fallback_has_lost() => Run(nodes: 4, async (world, cluster) =>
+    {
+        var nodes = cluster.Nodes;
+        await MissWrites(world, cluster);
+        await nodes.Stop(1);
+        nodes.Empty(1);
+        await nodes.Start(1);
+        nodes.HealAll();
+
+        await UntilAllSaySafe(world, nodes);
+
+        Assert.Equal(3 * Keys, StoredObjects.Serving(nodes).Sum(node => node.Keys));
+    });
+
+    [Fact]
+    public void A_primary_fetches_the_writes_whose_hints_were_on_a_removed_node() => Run(nodes: 5, async (world, cluster) =>
+    {
+        var nodes = cluster.Nodes;
+        var lost = nodes.Id(1);
+        await MissWrites(world, cluster);
+        nodes.Crash(1, CrashKind.Reset);
+        nodes.HealAll();
+        await world.Delay(5 * Second);
+
+        await nodes.Node(0)!.RingOwner.Ask(new RingCommands.Stage(new RingChange.Remove(lost)), Timeout.InfiniteTimeSpan);
+        await nodes.CommitStaged(0, ring => !ring.Contains(lost), acceptsRisk: true);
+        await UntilAllSaySafe(world, nodes);
+
+        Assert.Equal(3 * Keys, StoredObjects.Serving(nodes).Sum(node => node.Keys));
     });
 
     [Fact]

@@ -134,6 +134,7 @@ internal sealed class AntiEntropyActor : ReceiveActor, IWithTimers
         // The quorum of an earlier write may be in one site.
         if (ring.HasSites && !before.HasSites) MarkUncompared(_ => true);
         TakeOverMarks(before);
+        ReplaceLostHints(before);
         ScheduleLagging(_journal.Pairs);
         PublishLag();
         // An incomplete primary must compare with its new peers too, and a move from it waits for that.
@@ -162,6 +163,18 @@ internal sealed class AntiEntropyActor : ReceiveActor, IWithTimers
 
         static IEnumerable<NodeId> OldPrimariesIn(Ring ring, ExchangePair pair) =>
             ring.PreferenceList(pair.Partition, ring.Replicas).OldPrimaries;
+    }
+
+    /// <summary>A lost member may have been the fallback for any partition of which it was no primary.</summary>
+    private void ReplaceLostHints(Ring before)
+    {
+        foreach (var lost in before.Members.Where(member => _ring.IsLost(member.Id) && !before.IsLost(member.Id)))
+        {
+            foreach (var pair in _journal.Pairs)
+            {
+                if (!before.PreferenceList(pair.Partition, before.Replicas).IsPrimary(lost.Id)) _lag.MarkMoved(pair);
+            }
+        }
     }
 
     private void OnDirty(MarkDirty dirty)

@@ -11,8 +11,8 @@ namespace KvStore.Node.Hints;
 
 /// <summary>
 /// /user/kv/hints/to-NODE: delivers hints to one node. It reads the key's current state from the local replica, sends it as a
-/// merge, and reports the outcome. A hint for a different primary counts as delivered only when the node has also confirmed that
-/// it will compare with that primary.
+/// merge, and reports the outcome. A hint for a different primary, or one without a state, counts as delivered only when the node
+/// has confirmed that it will compare the partition.
 /// <para>A child of the hint actor, which decides what to deliver and how much at a time. If this actor fails, the deliveries in
 /// flight are reported as undelivered.</para>
 /// </summary>
@@ -65,13 +65,14 @@ internal sealed class HintDelivery : ReceiveActor, IWithTimers
             case ReplicaProtocol.ReplicaRead { Answer.Kind: ReadReplyKind.Found } read:
                 Send(tagged.Tag, delivery, read.Answer.Set);
                 break;
+            case ReplicaProtocol.ReplicaRead { Answer.Kind: ReadReplyKind.NotFound or ReadReplyKind.NoInformation }:
+                // The copy may have been in a damaged block. The other primaries then have a write that this one lacks.
+                RequestComparison(tagged.Tag, delivery.Request.Hint);
+                break;
             case ReplicaProtocol.ReplicaStored when delivery.Request.IsOnBehalf:
-                _context.HintsOf(_target, Context.Parent).Tell(
-                    new NodeProtocol.RangeDirty(_context.Self, delivery.Request.Hint.Primary, delivery.Request.Hint.Partition),
-                    new TaggedRef(Self, tagged.Tag));
+                RequestComparison(tagged.Tag, delivery.Request.Hint);
                 break;
             case ReplicaProtocol.ReplicaStored or NodeProtocol.RangeMarked:
-            case ReplicaProtocol.ReplicaRead { Answer.Kind: ReadReplyKind.NotFound or ReadReplyKind.NoInformation }:
                 _inFlight.Remove(tagged.Tag);
                 Context.Parent.Tell(
                     new Delivered(delivery.Request.Hint, delivery.Request.Generation, delivery.Hash, _inFlight.Count == 0));
@@ -91,6 +92,9 @@ internal sealed class HintDelivery : ReceiveActor, IWithTimers
             new ReplicaProtocol.StoreReplica(delivery.Epoch, hint.Partition, hint.Key, set, FallbackFor: null, Timeout),
             new TaggedRef(Self, tag));
     }
+
+    private void RequestComparison(long tag, HintId hint) => _context.HintsOf(_target, Context.Parent)
+        .Tell(new NodeProtocol.RangeDirty(_context.Self, hint.Primary, hint.Partition), new TaggedRef(Self, tag));
 
     private void OnTick()
     {
