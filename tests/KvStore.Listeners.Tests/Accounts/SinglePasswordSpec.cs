@@ -24,10 +24,12 @@ public sealed class SinglePasswordSpec : IAsyncLifetime
         await AssertHttpNeedsLogin();
     }
 
-    [Fact]
-    public async Task A_password_at_the_Redis_port_closes_the_remoting_port()
+    [Theory]
+    [InlineData(Resp)]
+    [InlineData(Console)]
+    public async Task A_password_at_another_port_closes_the_remoting_port(string port)
     {
-        await Start($"{Http}=\"\"");
+        await Start(port == Resp ? [$"{Http}=\"\""] : [$"{Http}=\"\"", $"{Resp}=\"\"", $"{Console}=secret"]);
         await using var program = new TextClient(_node);
 
         Assert.StartsWith("NOAUTH ", await program.Ask("put text 1"), StringComparison.Ordinal);

@@ -40,14 +40,17 @@ internal static class FoundingSettings
     /// <param name="accepted">The <see cref="Lines"/> of the last start.</param>
     public static string? RefusalOfEdits(NodeSettings settings, Ring ring, string[] accepted)
     {
-        // Manual membership is the default, but an edit to it asks the cluster to stop removing nodes.
         var ignored = Array.FindAll(
-            ChangeableSettings(settings, ring),
-            setting => !accepted.Contains(setting.Line) && (setting.Path == Membership ? setting.Differs : setting.IsConflict));
+            ChangeableSettings(settings, ring), setting => !accepted.Contains(setting.Line) && IsIgnored(setting));
         return ignored.Length == 0
             ? null
             : $"{Describe(ignored)} Such a setting applies only to a new cluster. This node stops, and its data is intact. Undo "
-                + $"the edit, start the node, and {Remedies(ignored)}.";
+                + $"the edit, start the node, and {Remedies(ignored)}. If the cluster was changed while this node was down, "
+                + "start the node once without the edit, so that it learns of that.";
+
+        // A removed setting accepts the cluster's value. But removing automatic membership asks to stop removing nodes.
+        bool IsIgnored(Comparison setting) =>
+            settings.IsGiven(setting.Path) || setting.Path == Membership ? setting.Differs : setting.IsConflict;
     }
 
     /// <summary>Returns the settings that a later start compares with its own.</summary>

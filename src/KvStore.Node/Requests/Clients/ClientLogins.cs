@@ -12,8 +12,8 @@ namespace KvStore.Node.Clients;
 
 /// <summary>
 /// Logs in the clients of the remoting port. A client that gives no password has all rights if it has a node certificate, and the
-/// rights of its certificate's account if it has another. Without TLS it is <c>default</c>, unless the Redis or HTTP port has a
-/// password. Thread-safe.
+/// rights of its certificate's account if it has another. Without TLS it is <c>default</c>, unless any port has a password.
+/// Thread-safe.
 /// </summary>
 /// <param name="accounts">Checks the credentials.</param>
 /// <param name="coordinator">The actor that runs the requests.</param>
@@ -27,7 +27,7 @@ internal sealed class ClientLogins(
 
     private static readonly LoginPort Closed = new(PortName, "", admitsAnonymous: false);
 
-    private readonly LoginPort _plain = new(PortName, settings.HttpPassword, admitsAnonymous: !settings.HasRedisPassword);
+    private readonly LoginPort _plain = new(PortName, settings.HttpPassword, admitsAnonymous: !settings.HasOtherPassword);
 
     /// <summary>The password of <c>default</c> with TLS. Set when the HTTP port opens.</summary>
     public HttpPortPassword? HttpPassword { get; set; }

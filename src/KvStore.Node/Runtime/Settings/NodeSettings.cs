@@ -42,7 +42,11 @@ public sealed record NodeSettings(
     /// <summary>The remoting port needs it before the HTTP port opens, or it would admit clients without it meanwhile.</summary>
     internal string HttpPassword { get; init; } = "";
 
-    internal bool HasRedisPassword { get; init; }
+    /// <summary>Whether the Redis port or the console has a password.</summary>
+    internal bool HasOtherPassword { get; init; }
+
+    /// <inheritdoc cref="SettingsReader.IsGiven"/>
+    internal Func<string, bool> IsGiven { get; init; } = static _ => false;
 
     internal int MinPasswordLength { get; init; } = PasswordHash.MinPasswordBytes;
 
@@ -67,6 +71,9 @@ public sealed record NodeSettings(
         return settings;
     }
 
+    private static bool HasConsolePassword(SettingsReader reader) =>
+        reader.Flag("kv-store.listeners.console.enabled") && reader.OfTheRuntime("petabridge.cmd.password") is { Length: > 0 };
+
     /// <summary>Reads the settings and leaves any errors in the reader. The result is valid only if there are none.</summary>
     public static NodeSettings Read(SettingsReader reader)
     {
@@ -82,7 +89,8 @@ public sealed record NodeSettings(
             KeyspaceEvents = ReadKeyspaceEvents(reader),
             DefaultAccount = ReadDefaultAccount(reader),
             HttpPassword = reader.Verbatim("kv-store.listeners.http.password"),
-            HasRedisPassword = reader.Verbatim("kv-store.listeners.resp.password").Length > 0,
+            HasOtherPassword = reader.Verbatim("kv-store.listeners.resp.password").Length > 0 || HasConsolePassword(reader),
+            IsGiven = reader.IsGiven,
             MinPasswordLength = reader.Int(PasswordHash.MinLengthSetting, 0, 32),
             Links = LinkSettings.Read(reader, memory),
             Hints = HintSettings.Read(reader, memory),

@@ -27,6 +27,9 @@ public sealed class SettingsReader(Config config, Func<string, string?>? where =
 
     internal bool IsStandalone => ConfigurationFiles.IsStandalone(config);
 
+    /// <summary>Whether the user has set the path, even if to its default. False if the origins are unknown.</summary>
+    internal bool IsGiven(string path) => where?.Invoke(path) is not null;
+
     /// <summary>Returns a reader of the same settings that has read nothing yet.</summary>
     internal SettingsReader Restarted() => new(config, where) { PrefersFormer = PrefersFormer };
 
