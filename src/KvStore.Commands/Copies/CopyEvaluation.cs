@@ -166,7 +166,10 @@ internal sealed class CopyEvaluation(
     {
         var after = _changed[copy];
         var patch = PatchKey.Of(copy.Name, copy.Value, after);
-        return HasDefaultTtl && after.IsPermanent ? [patch, PatchKey.Persist(copy.Name, after)] : [patch];
+
+        // A patch with siblings carries the exemption itself, because a second one would remove their expiries too.
+        var needsExemption = HasDefaultTtl && after is { IsPermanent: true, Earlier: null };
+        return needsExemption ? [patch, PatchKey.Persist(copy.Name, after)] : [patch];
     }
 }
 

@@ -112,15 +112,18 @@ internal sealed record PatchKey(ReadOnlyMemory<byte> Key, ReadOnlyMemory<byte> E
         fields.Flag(after.History.IsReplaced);
         fields.Flag(added is not null);
         fields.Count(added ?? 0);
-        after.Earlier?.Write(fields);
+        if (after.Earlier is not { } earlier) return;
+        fields.Flag(after.IsPermanent);
+        earlier.Write(fields);
     }
 
     private static Change[] ReadValue(ref FieldReader fields, long expiresAt, bool exists)
     {
         var put = new Change.Put(fields.Bytes(), expiresAt);
         var (isReplaced, isIncremented, added) = (fields.Flag(), fields.Flag(), (long)fields.Number());
-        if (!isIncremented) return [put with { Earlier = EarlierSiblings.Read(ref fields) }];
-        return [isReplaced || !exists ? put : new Change.Expire(expiresAt), put with { Added = added }];
+        if (isIncremented) return [isReplaced || !exists ? put : new Change.Expire(expiresAt), put with { Added = added }];
+        if (fields.IsDone) return [put];
+        return [put with { IsPermanent = fields.Flag(), Earlier = EarlierSiblings.Read(ref fields) }];
     }
 
     private static void WriteEdits(FieldBuffer fields, Members members)

@@ -1,6 +1,8 @@
+using Akka.Actor;
 using KvStore.Core.Buckets;
 using KvStore.Core.Coordination;
 using KvStore.Core.Identity;
+using KvStore.Wire;
 
 namespace KvStore.Listeners.Tests.Resp.Commands;
 
@@ -45,6 +47,27 @@ public sealed class DefaultTimeToLiveSpec(DefaultTimeToLiveSpec.ExpiringNode nod
     [InlineData("SADD # a; PERSIST #; SADD #other b", "SUNIONSTORE # # #other")]
     public void These_create_or_replace_the_key_and_give_it_the_default(string before, string commands) =>
         Assert.All(ExpiriesAfter(before, commands), reply => Assert.Matches(@"^:3\d\d\d\r\n$", reply));
+
+    [Theory]
+    [InlineData("{one}renamed")]
+    [InlineData("{two}renamed")]
+    public async Task A_renamed_sibling_keeps_its_expiry_beside_a_permanent_one(string to)
+    {
+        var bucket = BucketName.Create($"later-{to[1..4]}");
+        var alone = Quorum.OfMajorities(1, sloppy: false);
+        await node.ChangeBuckets(new BucketChange.Create(bucket, BucketPolicy.Siblings, alone));
+        using var redis = new RawRedis(node.RedisPort);
+        redis.Ask("KV.USE", bucket.Value);
+        redis.Ask("KV.PUT", "{one}cart", "tea", "PXAT", "8000000000000");
+        redis.Ask("KV.PUT", "{one}cart", "milk");
+        await node.ChangeBuckets(new BucketChange.Alter(bucket, alone, TimeSpan.FromHours(1)));
+
+        Assert.Equal("+OK\r\n", redis.Ask("RENAME", "{one}cart", to));
+
+        var get = new ClientProtocol.Get(new RequestId(1, 1), new BucketKey(bucket, Key.Of(to)), HangGuard.Timeout);
+        var read = await node.Node.Coordinator.Ask<ClientProtocol.GetDone>(get, HangGuard.Timeout);
+        Assert.Equal([0, 8000000000000], read.State.Siblings.ToArray().Select(sibling => sibling.ExpiresAt).Order());
+    }
 
     private static string[] Script(string[][] commands) =>
     [
