@@ -13,6 +13,8 @@ internal sealed class TableExportVerb(VerbContext context, string path, BulkOpti
 {
     private const int NamedInWarning = 3;
 
+    private bool _omitsUnfinishedTable;
+
     private bool IsStream => path == "-";
 
     /// <summary>Says which tables an export of all keys leaves out. That export continues if they cannot be listed.</summary>
@@ -69,7 +71,7 @@ internal sealed class TableExportVerb(VerbContext context, string path, BulkOpti
             throw Unfinished(reason, "--resume to continue");
         }
         Report(end, Math.Round(clock.Elapsed.TotalSeconds, 1));
-        return ExitCode.Done;
+        return _omitsUnfinishedTable ? ExitCode.Unknown : ExitCode.Done;
     }
 
     private CliException Unfinished(string reason, string option) => new(
@@ -90,10 +92,17 @@ internal sealed class TableExportVerb(VerbContext context, string path, BulkOpti
         foreach (var name in bulk.Tables.Count > 0 ? bulk.Tables : names)
         {
             var table = await cluster.Describe(name);
-            if (table.Text("TableStatus") != "DELETING") tables.Add(table);
-            else if (bulk.Tables.Count > 0)
-                throw new CliException(ExitCode.Failed, $"table {name} is being deleted; nothing was done. Export without it.");
-            else HttpVerb.Remark($"warning: table {name} is being deleted, and is left out.");
+            var status = table.Text("TableStatus");
+            if (status is not ("CREATING" or "DELETING"))
+            {
+                tables.Add(table);
+                continue;
+            }
+            var state = status == "CREATING" ? "is still being imported or restored" : "is being deleted";
+            if (bulk.Tables.Count > 0)
+                throw new CliException(ExitCode.Failed, $"table {name} {state}; nothing was done. Export without it.");
+            HttpVerb.Remark($"warning: table {name} {state}, and is left out.");
+            _omitsUnfinishedTable |= status == "CREATING";
         }
         return tables.Count == 0 ? throw new CliException(ExitCode.Failed, "no table is left to export; nothing was done.")
             : isPlain && tables.Count > 1 ? throw BulkOptions.Wrong("--plain does not name tables, so it takes only one --table.")

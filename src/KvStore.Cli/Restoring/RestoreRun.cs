@@ -7,6 +7,7 @@ using KvStore.Core.Buckets;
 using KvStore.Core.Identity;
 using KvStore.Core.Placement;
 using KvStore.Data.Backups;
+using KvStore.Tables.Definitions;
 
 namespace KvStore.Cli.Restoring;
 
@@ -98,7 +99,17 @@ internal sealed class RestoreRun(SavedCluster saved, TargetCluster target, Resto
         var outcomes = await WriteOrExplain(plan, parts, backup, survey);
         var exitCode = await accounts.Run();
         report.Done(outcomes, Stopwatch.GetElapsedTime(began));
-        return exitCode;
+        return ReportUnfinishedTables(survey.Tables) ? ExitCode.Unknown : exitCode;
+    }
+
+    private static bool ReportUnfinishedTables(SavedTables tables)
+    {
+        var unfinished = tables.Definitions.Where(table => table.Status == TableStatus.Creating).ToList();
+        foreach (var table in unfinished)
+            HttpVerb.Remark(
+                $"warning: table '{table.Name}' was being imported or restored at the time of the backup, so it lacks items and "
+                + "stays CREATING. Repeat that import with --restart, or delete the table.");
+        return unfinished.Count > 0;
     }
 
     /// <summary>A script that restores at every start must not add old values to a cache that is in use by now.</summary>

@@ -120,6 +120,23 @@ public sealed class ResumedImportSpec
     }
 
     [Fact]
+    public async Task An_export_and_a_restore_report_a_table_whose_import_has_not_finished()
+    {
+        await using var node = await CommandNode.Start();
+        await Assert.ThrowsAsync<OperationCanceledException>(() => ImportItems(node, saved: null, stopsEarly: true));
+        await File.WriteAllTextAsync(node.PathOf("users.jsonl"), ItemOf("c", "other"));
+        await node.Kv($"import {node.PathOf("users.jsonl")} --table users --partition-key id:S");
+        await node.Kv($"backup {node.PathOf("backups")}");
+        await using var target = await CommandNode.Start();
+
+        var export = await node.Kv($"export {node.PathOf("all.jsonl")} --all-tables", ExitCode.Unknown);
+        var restore = await target.Kv($"restore {node.PathOf("backups")}", ExitCode.Unknown);
+
+        Assert.Contains("table orders is still being imported", export, StringComparison.Ordinal);
+        Assert.Contains("table 'orders' was being imported", restore, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task A_new_table_is_not_usable_until_its_import_has_finished()
     {
         await using var node = await CommandNode.Start();
