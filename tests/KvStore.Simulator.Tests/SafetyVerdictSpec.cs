@@ -181,11 +181,11 @@ public sealed class SafetyVerdictSpec
         var lost = nodes.Id(1);
         await MissWrites(world, cluster);
         nodes.Crash(1, CrashKind.Reset);
-        nodes.HealAll();
-        await world.Delay(5 * Second);
 
         await nodes.Node(0)!.RingOwner.Ask(new RingCommands.Stage(new RingChange.Remove(lost)), Timeout.InfiniteTimeSpan);
-        await nodes.CommitStaged(0, ring => !ring.Contains(lost), acceptsRisk: true);
+        await nodes.CommitStaged(0, ring => ring.IsLost(lost), acceptsRisk: true);
+        nodes.HealAll();
+        await Until(world, () => !nodes.Ring(0)!.Contains(lost));
         await UntilAllSaySafe(world, nodes);
 
         Assert.Equal(3 * Keys, StoredObjects.Serving(nodes).Sum(node => node.Keys));
