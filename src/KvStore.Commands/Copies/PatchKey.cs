@@ -1,5 +1,6 @@
 using KvStore.Commands.Transactions;
 using KvStore.Core.Binary;
+using KvStore.Core.Calls;
 using KvStore.Core.Objects;
 
 namespace KvStore.Commands.Copies;
@@ -44,7 +45,7 @@ internal sealed record PatchKey(ReadOnlyMemory<byte> Key, ReadOnlyMemory<byte> E
     public static long SizeOf(KeyValue before, KeyValue after) => KindOf(before, after) switch
     {
         Kind.Delete or Kind.Expire => 0,
-        Kind.Value => after.Bytes.Length,
+        Kind.Value => after.Bytes.Length + (after.Earlier?.Bytes ?? 0),
         Kind.Edit => after.Members!.TouchedBytes,
         _ => after.Members!.Bytes,
     };
@@ -111,14 +112,18 @@ internal sealed record PatchKey(ReadOnlyMemory<byte> Key, ReadOnlyMemory<byte> E
         fields.Flag(after.History.IsReplaced);
         fields.Flag(added is not null);
         fields.Count(added ?? 0);
+        if (after.Earlier is not { } earlier) return;
+        fields.Flag(after.IsPermanent);
+        earlier.Write(fields);
     }
 
     private static Change[] ReadValue(ref FieldReader fields, long expiresAt, bool exists)
     {
         var put = new Change.Put(fields.Bytes(), expiresAt);
         var (isReplaced, isIncremented, added) = (fields.Flag(), fields.Flag(), (long)fields.Number());
-        if (!isIncremented) return [put];
-        return [isReplaced || !exists ? put : new Change.Expire(expiresAt), put with { Added = added }];
+        if (isIncremented) return [isReplaced || !exists ? put : new Change.Expire(expiresAt), put with { Added = added }];
+        if (fields.IsDone) return [put];
+        return [put with { IsPermanent = fields.Flag(), Earlier = EarlierSiblings.Read(ref fields) }];
     }
 
     private static void WriteEdits(FieldBuffer fields, Members members)

@@ -16,11 +16,14 @@ internal static class Version7
     /// <summary>Whether a conditional write can also require that its key still has a value.</summary>
     public static bool CanRequireValue(int level) => IsReached(level);
 
-    /// <summary>Whether a page of a sorted set can begin after a member, instead of at an index.</summary>
+    /// <summary>Whether a page can begin after a member of a sorted set or after a long name, instead of at an index.</summary>
     public static bool PagesAfterMembers(int level) => IsReached(level);
 
     /// <summary>Whether the pages of a collection carry ids, by which a reader notices that it was replaced.</summary>
     public static bool PagesHaveIds(int level) => IsReached(level);
+
+    /// <summary>Whether a move or copy to another partition or database can carry all siblings.</summary>
+    public static bool MovesSiblings(int level) => IsReached(level);
 
     /// <summary>Whether a key's expiry can be extended on the condition that its value is unchanged.</summary>
     public static bool RenewsConditionally(int level) => IsReached(level);

@@ -3,6 +3,7 @@ using KvStore.Commands.Transactions;
 using KvStore.Core.Accounts;
 using KvStore.Core.Buckets;
 using KvStore.Core.Identity;
+using KvStore.Core.RollingUpgrade;
 using KvStore.Listeners.Keys;
 using KvStore.Listeners.Resp.Accounts;
 
@@ -38,6 +39,7 @@ internal sealed class TransferCommands(KeyAccess keys)
         if (!keys.Find(request, transfer.Source).TryGet(out var source, out var problem)
             || !keys.Find(request with { Bucket = bucket }, transfer.Destination).TryGet(out var destination, out problem))
             return RespArguments.Error(problem);
+        transfer = transfer with { CarriesSiblings = Version7.MovesSiblings(keys.Spaces.Ring.Level) };
         return Replies.Of(await new KeyMover(keys.Spaces.Gateway).Run(transfer, source.Key, destination.Key));
     }
 }
