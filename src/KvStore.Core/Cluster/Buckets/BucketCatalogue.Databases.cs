@@ -56,7 +56,7 @@ public sealed partial class BucketCatalogue
     }
 
     /// <summary>Returns the index of the drop record to evict next. No evicted record is later than this one.</summary>
-    private int OldestOf(ImmutableArray<DroppedBucket> dropped)
+    private static int OldestOf(ImmutableArray<DroppedBucket> dropped)
     {
         var oldest = 0;
         while (DatabaseSet.All.Contains(dropped[oldest].Name)

@@ -172,7 +172,7 @@ public sealed partial class BucketCatalogue
         _ => null,
     };
 
-    private ImmutableArray<BucketName> Emptied(BucketChange change) => change switch
+    private static ImmutableArray<BucketName> Emptied(BucketChange change) => change switch
     {
         BucketChange.Empty { WithDatabases: true } => [change.Name, .. Databases.Names],
         BucketChange.Empty or BucketChange.Drop => [change.Name],

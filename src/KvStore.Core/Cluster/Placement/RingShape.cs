@@ -54,7 +54,7 @@ internal static class RingShape
     /// <exception cref="ArgumentException">The number is not a valid cluster version.</exception>
     public static int CheckClusterVersion(int clusterVersion)
     {
-        Require(clusterVersion is >= ClusterVersion.First and <= ClusterVersion.Most,
+        Require(clusterVersion is > 0 and <= ClusterVersion.Most,
             $"A ring's level is {ClusterVersion.First} to {ClusterVersion.Most}.");
         return clusterVersion;
     }
