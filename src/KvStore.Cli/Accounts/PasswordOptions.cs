@@ -41,8 +41,9 @@ internal sealed class PasswordOptions
     /// <summary>Reads all input but a final line break, or just enough of it to tell that it is too long.</summary>
     private static string ReadLine()
     {
-        var buffer = new char[PasswordHash.MaxPasswordBytes + 3];
-        var text = new string(buffer, 0, Console.In.ReadBlock(buffer));
+        var buffer = new char[PasswordHash.MaxPasswordBytes + 4];
+        // Console.In keeps the byte order mark of a redirected file, which is no part of the password.
+        var text = new string(buffer, 0, Console.In.ReadBlock(buffer)).TrimStart('\uFEFF');
         var line = text.EndsWith("\r\n", StringComparison.Ordinal) ? text[..^2] : text.EndsWith('\n') ? text[..^1] : text;
         return line.Contains('\n', StringComparison.Ordinal) || line.Contains('\uFFFD', StringComparison.Ordinal)
             ? throw Usage("standard input must be one line of UTF-8 text with the password")

@@ -24,7 +24,7 @@ internal sealed class JournalImportCommand
     };
     private readonly Option<bool> _noAll = new("--no-all-events") { Description = "create no index of all events" };
     private readonly Option<bool> _base64 = new("--base64") { Description = "the files have bytes in Base64, not hexadecimal" };
-    private readonly Option<string?> _encoding = new("--encoding") { Description = "the files' encoding (default: detected)" };
+    private readonly Option<string?> _encoding = new("--encoding") { Description = "the files' encoding (default: UTF-8)" };
     private readonly Option<string?> _cells = new("--cells")
     {
         Description = "how the files write special characters: quoted, escaped or plain (default: detected)",

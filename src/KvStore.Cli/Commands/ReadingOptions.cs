@@ -30,7 +30,7 @@ internal sealed class ReadingOptions
     };
     private readonly Option<string?> _encoding = new("--encoding")
     {
-        Description = "such as windows-1251 (default: UTF-8, UTF-16 or Windows-1252)",
+        Description = "of a file without a byte order mark, such as windows-1252 (default: UTF-8)",
     };
 
     public Symbol[] All => [.. _names.Values, _ignored, _header, _separator, _encoding];

@@ -31,7 +31,8 @@ internal sealed class Export(
 
     public async Task<ExportPosition> Run(KeySelection filter, int? rate, CancellationToken cancelled)
     {
-        var reads = new RequestWindow<KeyRows>(rate, Take);
+        using var pace = RateLimit.Of(rate);
+        var reads = new RequestWindow<KeyRows>(pace, Take);
         while (_place.Bucket < buckets.Count)
         {
             var bucket = buckets[_place.Bucket];

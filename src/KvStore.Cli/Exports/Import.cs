@@ -64,7 +64,8 @@ internal sealed class Import(ImportPlan plan, Ring ring, ClusterWriter cluster, 
     private async Task WriteAll(SendLimit limit, int? rate, CancellationToken stop)
     {
         using var progress = new ProgressLine();
-        var writes = new RequestWindow<Written>(rate, result =>
+        using var pace = RateLimit.Of(rate);
+        var writes = new RequestWindow<Written>(pace, result =>
         {
             if (result.IsLast) Count(result);
             if (folder.IsDue) folder.Save(Place);

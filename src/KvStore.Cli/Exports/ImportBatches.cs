@@ -1,5 +1,5 @@
+using System.Diagnostics.CodeAnalysis;
 using System.Runtime.ExceptionServices;
-using System.Threading.Channels;
 using KvStore.Cli.Restoring;
 using KvStore.Core.Buckets;
 using KvStore.Core.Calls;
@@ -12,6 +12,7 @@ namespace KvStore.Cli.Exports;
 /// <param name="ring">Places the keys.</param>
 /// <param name="send">Writes a batch.</param>
 /// <param name="areSorted">Whether the keys ascend. The batches are then larger, and fewer are in flight.</param>
+[SuppressMessage("Design", "CA1001", Justification = "The semaphore has no wait handle.")]
 internal sealed class ImportBatches(Ring ring, Func<BucketName, RestoreBatch, Task> send, bool areSorted = false)
 {
     /// <summary>A smaller import would have few keys for each partition.</summary>
@@ -24,7 +25,9 @@ internal sealed class ImportBatches(Ring ring, Func<BucketName, RestoreBatch, Ta
     public const int MaxKeyBytes = 16 << 10;
 
     /// <summary>Limits the batches in flight, because the requests of clients wait behind them.</summary>
-    private readonly Channel<bool> _places = Channel.CreateBounded<bool>(areSorted ? 5 : 16);
+    private readonly SemaphoreSlim _inFlight = new(areSorted ? 5 : 16);
+
+    private ExceptionDispatchInfo? _failure;
 
     /// <summary>Replaces the keys. The first failure also ends the batches that have not been sent.</summary>
     public Task Write(IEnumerable<(BucketDefinition Bucket, RestoredKey Key)> keys) => Task.WhenAll(
@@ -34,20 +37,20 @@ internal sealed class ImportBatches(Ring ring, Func<BucketName, RestoreBatch, Ta
 
     private async Task Send(BucketName bucket, RestoreBatch batch)
     {
+        await _inFlight.WaitAsync();
         try
         {
-            await _places.Writer.WriteAsync(true);
+            Volatile.Read(ref _failure)?.Throw();
             await send(bucket, batch);
-            _places.Reader.TryRead(out _);
-        }
-        catch (ChannelClosedException closed)
-        {
-            ExceptionDispatchInfo.Throw(closed.InnerException!);
         }
         catch (Exception failure)
         {
-            _places.Writer.TryComplete(failure);
+            Interlocked.CompareExchange(ref _failure, ExceptionDispatchInfo.Capture(failure), null);
             throw;
+        }
+        finally
+        {
+            _inFlight.Release();
         }
     }
 }

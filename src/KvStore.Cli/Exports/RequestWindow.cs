@@ -4,9 +4,9 @@ namespace KvStore.Cli.Exports;
 /// Keeps many requests in flight and delivers their results in start order, so that a single position describes the progress. Not
 /// thread-safe.
 /// </summary>
-/// <param name="rate">The maximum number of requests started per second, or null for no limit.</param>
+/// <param name="rate">Limits the requests that are started per second; null for no limit.</param>
 /// <param name="take">Receives each result.</param>
-internal sealed class RequestWindow<T>(int? rate, Func<T, Task> take)
+internal sealed class RequestWindow<T>(RateLimit? rate, Func<T, Task> take)
 {
     public const int MaxRequests = 256;
 
@@ -14,13 +14,12 @@ internal sealed class RequestWindow<T>(int? rate, Func<T, Task> take)
     public const long MaxBytes = 16 << 20;
 
     private readonly Queue<(Task<T> Result, long Bytes)> _open = new();
-    private readonly Pace _pace = new(rate);
     private long _bytes;
 
     /// <summary>Starts a request once the rate limit and the window allow it.</summary>
     public async Task Start(long bytes, Func<Task<T>> request, CancellationToken cancelled)
     {
-        await _pace.Wait(1, cancelled);
+        if (rate is not null) await rate.Wait(1, cancelled);
         while (_open.TryPeek(out var first)
             && (first.Result.IsCompleted || _open.Count >= MaxRequests || _bytes + bytes > MaxBytes))
             await TakeFirst();

@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using System.Text.Json;
 
 namespace KvStore.Cli.Nodes;
@@ -6,8 +5,6 @@ namespace KvStore.Cli.Nodes;
 /// <summary>Sends idempotent HTTP requests, and retries them on the next node until a timeout. Thread-safe.</summary>
 internal sealed class FailoverClient : IDisposable
 {
-    private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(250);
-
     private readonly NodeHttpClient[] _endpoints;
     private readonly TimeSpan _timeout;
     private int _current;
@@ -28,24 +25,27 @@ internal sealed class FailoverClient : IDisposable
         return new FailoverClient([first, .. others], status, timeout);
     }
 
-    public async Task<JsonElement> Insist(Func<NodeHttpClient, Task<JsonElement>> ask, CancellationToken cancelled)
-    {
-        for (var began = Stopwatch.GetTimestamp(); ; await Task.Delay(Pause, cancelled))
-        {
-            var asked = Volatile.Read(ref _current);
-            try
-            {
-                return await ask(_endpoints[asked]);
-            }
-            catch (CliException problem) when (problem.ExitCode != ExitCode.Failed && Stopwatch.GetElapsedTime(began) < _timeout)
-            {
-                Interlocked.CompareExchange(ref _current, (asked + 1) % _endpoints.Length, asked);
-            }
-        }
-    }
+    public Task<JsonElement> Insist(Func<NodeHttpClient, Task<JsonElement>> ask, CancellationToken cancelled) =>
+        TimedRetry.Run(() => AskCurrent(ask), outcome => IsTemporary(outcome.Exception), _timeout, cancelled);
 
     public void Dispose()
     {
         foreach (var endpoint in _endpoints) endpoint.Dispose();
+    }
+
+    private static bool IsTemporary(Exception? problem) => problem is CliException { ExitCode: not ExitCode.Failed };
+
+    private async Task<JsonElement> AskCurrent(Func<NodeHttpClient, Task<JsonElement>> ask)
+    {
+        var asked = Volatile.Read(ref _current);
+        try
+        {
+            return await ask(_endpoints[asked]);
+        }
+        catch (CliException problem) when (IsTemporary(problem))
+        {
+            Interlocked.CompareExchange(ref _current, (asked + 1) % _endpoints.Length, asked);
+            throw;
+        }
     }
 }

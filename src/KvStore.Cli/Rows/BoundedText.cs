@@ -13,11 +13,7 @@ internal sealed class BoundedText : TextReader
     private readonly StreamReader _text;
     private long _taken;
 
-    public BoundedText(Stream file, Encoding encoding)
-    {
-        file.Position = 0;
-        _text = new StreamReader(file, encoding, detectEncodingFromByteOrderMarks: false, bufferSize: 16 * 1024, leaveOpen: true);
-    }
+    public BoundedText(Stream file, Encoding encoding) => _text = TextEncodings.Open(file, encoding);
 
     /// <summary>Takes over a reader.</summary>
     public BoundedText(StreamReader text) => _text = text;

@@ -57,8 +57,14 @@ internal sealed partial record CsvLayout(char Separator, int LinesAbove, IReadOn
             ? [Laid(SeparatorOf(filled[0].Item, separators, names.Count), above, names, "")]
             : filled.SelectMany(
                 line => separators.Select(separator => Laid(separator, line.Index + 1, Split(line.Item, separator), line.Item)));
-        var layout = candidates.FirstOrDefault(candidate => isHeader(candidate.Header))
-            ?? throw new BadRowException(
+        var layout = candidates.FirstOrDefault(candidate => isHeader(candidate.Header));
+        // A name with invalid bytes matches no column, so the header would seem to be missing or to lack that column.
+        foreach (var (index, line) in filled.Where(line => layout is null || line.Index + 1 == layout.LinesAbove))
+        {
+            if (!TextEncodings.IsValid(line)) throw new BadRowException(TextEncodings.InvalidBytes) { Line = index + 1 };
+        }
+        if (layout is null)
+            throw new BadRowException(
                 $"No header has {wanted}. The file begins with {ReadDiagnostics.Quote(filled[0].Item)}. {advice}");
         if (filled[0].Index + 1 < layout.LinesAbove)
             diagnostics.Note($"The header is in line {layout.LinesAbove}. The lines above it are ignored.");

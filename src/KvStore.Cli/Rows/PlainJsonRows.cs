@@ -31,7 +31,7 @@ internal sealed class PlainJsonRows(Columns columns)
     /// <param name="likely">A bucket whose name need not be allocated again.</param>
     public FileRow? Parse(ReadOnlySpan<byte> line, BucketName? likely)
     {
-        var isDecodable = Ascii.IsValid(line) || (Utf8.IsValid(line) && line.IndexOf("\uFFFF"u8) < 0);
+        var isDecodable = Ascii.IsValid(line) || (Utf8.IsValid(line) && line.IndexOf(TextEncodings.UndecodableInUtf8) < 0);
         if (!isDecodable || line is not [(byte)'{', ..]) return null;
         try
         {

@@ -56,4 +56,7 @@ internal sealed class BadRowException(string message) : Exception(message)
 {
     /// <summary>Whether the row is well-formed, and only its key cannot be stored.</summary>
     public bool IsRefusal { get; init; }
+
+    /// <summary>For an error that prevents reading any row, its line.</summary>
+    public int Line { get; init; } = 1;
 }

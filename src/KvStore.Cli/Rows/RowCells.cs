@@ -107,7 +107,7 @@ internal sealed partial class RowCells
     private static string Unguarded(string text) => text.StartsWith('\'') ? text[1..] : text;
 
     /// <summary>Returns the text of the column expires_at, or null if it is empty.</summary>
-    public static string? ExpiryText(FileRow row)
+    private static string? ExpiryText(FileRow row)
     {
         if (row.IsPermanent) return Never;
         return row.ExpiresAt == 0 ? null : Instant(row.ExpiresAt);

@@ -9,7 +9,7 @@ internal abstract class RowReader : IDisposable
 
     private const int StartCharacters = 64 * 1024;
 
-    /// <summary>Whether a row was too long. If so, the start of the next row is unknown.</summary>
+    /// <summary>Whether the start of the next row is unknown, as after a row that was too long.</summary>
     protected abstract bool IsOverrun { get; }
 
     /// <summary>The position of the row being read.</summary>
@@ -41,7 +41,6 @@ internal abstract class RowReader : IDisposable
         try
         {
             var encoding = TextEncodings.Of(file, options.Encoding);
-            if (encoding.IsSingleByte && options.Encoding is null) diagnostics.Note(TextEncodings.CodePageNote);
             using var text = new BoundedText(file, encoding);
             var part = new char[Math.Min(StartCharacters, file.Length)];
             var start = new string(part, 0, text.Read(part, 0, part.Length));
@@ -56,13 +55,14 @@ internal abstract class RowReader : IDisposable
                     + TableAdvice);
             var columns = new Columns(options);
             var cells = new JsonCells(layout, columns, diagnostics);
-            return layout == JsonLayout.Lines && encoding is UTF8Encoding
+            if (layout != JsonLayout.Lines) return new JsonEntryReader(TextEncodings.Open(file, encoding), layout, cells);
+            return encoding is UTF8Encoding
                 ? new Utf8RowReader(file, encoding, new PlainJsonRows(columns), cells)
-                : new JsonRowReader(new BoundedText(file, encoding), layout, cells);
+                : new JsonRowReader(new BoundedText(file, encoding), cells);
         }
         catch (BadRowException problem)
         {
-            diagnostics.Mistake(1, problem.Message);
+            diagnostics.Mistake(problem.Line, problem.Message);
             return null;
         }
     }

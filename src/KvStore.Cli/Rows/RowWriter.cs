@@ -49,11 +49,6 @@ internal sealed class RowWriter(RowFormat format, bool isPlain, bool isStream) :
 
     public void Write(IBufferWriter<byte> output, FileRow row)
     {
-        if (format == RowFormat.Jsonl && PlainJsonWriter.Suits(row))
-        {
-            PlainJsonWriter.Write(output, row);
-            return;
-        }
         var cells = RowCells.Of(row, IsForSpreadsheet);
         HasLongCell |= IsForSpreadsheet && cells[Column.Value]!.Length > SpreadsheetText.MaxCell;
         if (format == RowFormat.Csv)

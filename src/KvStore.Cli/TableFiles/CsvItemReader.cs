@@ -60,7 +60,6 @@ internal sealed class CsvItemReader(BoundedText text, ItemConverter converter, I
             while (_columns is [.., { Name: "" }]) _columns.RemoveAt(_columns.Count - 1);
             _guesses = new AttributeType?[_columns.Count];
             var names = _columns.ConvertAll(column => column.Name);
-            TextEncodings.Check(string.Concat(names));
             if (names.CountBy(name => name).FirstOrDefault(same => same is { Key: not "", Value: > 1 }).Key is { } twice)
                 throw new BadRowException($"The header has the column {ReadDiagnostics.Quote(twice)} twice. Keep one.");
             if (options.Ignored.Except(names).FirstOrDefault() is { } missing)
@@ -68,11 +67,15 @@ internal sealed class CsvItemReader(BoundedText text, ItemConverter converter, I
             for (var line = 0; line < layout.LinesAbove; line++) text.ReadLine();
             return layout;
         }
-        catch (Exception problem) when (problem is BadRowException or InvalidDataException)
+        catch (BadRowException problem)
         {
-            diagnostics.Mistake(1, problem is BadRowException ? problem.Message : TableInput.DamagedGzip);
-            return null;
+            diagnostics.Mistake(problem.Line, problem.Message);
         }
+        catch (InvalidDataException)
+        {
+            diagnostics.Mistake(1, TableInput.DamagedGzip);
+        }
+        return null;
     }
 
     private TableEntry? Next(CsvSplitter rows, CsvLayout layout)

@@ -1,5 +1,4 @@
 using System.Runtime.InteropServices;
-using System.Text;
 using System.Text.Json;
 using KvStore.Cli.Rows;
 using KvStore.Tables.Errors;
@@ -14,7 +13,7 @@ namespace KvStore.Cli.TableFiles;
 /// </summary>
 internal sealed class JsonItemReader(TextReader text, ItemConverter converter, bool allowsUnfinished, ReadDiagnostics diagnostics)
 {
-    private readonly JsonPieces _pieces = new(text);
+    private readonly JsonInput _json = new(text);
 
     /// <summary>The arrays of a split object that were read as items. The rest of the object must confirm that.</summary>
     private readonly HashSet<string> _assumed = [];
@@ -28,7 +27,7 @@ internal sealed class JsonItemReader(TextReader text, ItemConverter converter, b
 
     public IEnumerable<TableEntry> Read()
     {
-        using var pieces = _pieces.Read().GetEnumerator();
+        using var pieces = new ItemDocuments(_json, diagnostics).Read().GetEnumerator();
         while (!IsStopped && Advance(pieces))
         {
             using var json = TryParse(pieces.Current);
@@ -39,29 +38,28 @@ internal sealed class JsonItemReader(TextReader text, ItemConverter converter, b
         if (IsStopped) yield break;
         if (_hasMorePages && !allowsUnfinished)
             diagnostics.Mistake(
-                _pieces.Line,
+                _json.Line,
                 "The last page has a LastEvaluatedKey or NextToken, so the table may have more items. "
                 + "Add the remaining pages, or add --allow-unfinished to import it anyway.");
         if (_openStreams > 0 && !allowsUnfinished)
             diagnostics.Mistake(
-                _pieces.Line,
+                _json.Line,
                 "The export is not finished: its last line is missing. "
                 + "Export again, or add --allow-unfinished to import it anyway.");
     }
 
     private static string SyntaxErrorIn(JsonPiece piece)
     {
-        var reader = new Utf8JsonReader(Encoding.UTF8.GetBytes(piece.Text), new JsonReaderOptions { MaxDepth = int.MaxValue });
+        var reader = new Utf8JsonReader(piece.Bytes, new JsonReaderOptions { MaxDepth = int.MaxValue });
         try
         {
             reader.Read();
             reader.Skip();
-            return piece.Text.StartsWith('{') ? @"A \u escape is half of a surrogate pair." : "Write each item as an object.";
+            return $@"{ItemDocuments.Invalid} A \u escape is half of a surrogate pair.";
         }
         catch (JsonException problem)
         {
-            var where = piece.IsAlone || piece.IsSplit ? "" : $" in line {piece.Line + problem.LineNumber}";
-            return $"Check its quotes and brackets{where}. Comments and trailing commas are not supported.";
+            return ItemDocuments.SyntaxError(piece.Line + (problem.LineNumber ?? 0));
         }
     }
 
@@ -71,24 +69,29 @@ internal sealed class JsonItemReader(TextReader text, ItemConverter converter, b
         {
             return pieces.MoveNext();
         }
+        catch (JsonException problem)
+        {
+            Stop(_json.Line, ItemDocuments.SyntaxError(_json.LineOf(problem)));
+            return false;
+        }
         catch (Exception problem) when (problem is BadRowException or InvalidDataException)
         {
-            Stop(_pieces.Line, problem is BadRowException ? problem.Message : TableInput.DamagedGzip);
+            Stop(_json.Line, problem is BadRowException ? problem.Message : TableInput.DamagedGzip);
             return false;
         }
     }
 
     private JsonDocument? TryParse(JsonPiece piece)
     {
+        if (TextEncodings.FirstInvalidLine(piece.Bytes) is { } line)
+        {
+            diagnostics.Mistake(piece.Line + line, TextEncodings.InvalidBytes);
+            return null;
+        }
         try
         {
-            TextEncodings.Check(piece.Text);
-            _place = (Encoding.UTF8.GetBytes(piece.Text), 0, piece.Line);
-            return RequestJson.Parse(_place.Bytes);
-        }
-        catch (BadRowException problem)
-        {
-            diagnostics.Mistake(piece.Line, problem.Message);
+            _place = (piece.Bytes, 0, piece.Line);
+            return RequestJson.Parse(piece.Bytes);
         }
         catch (TableException problem) when (problem.Error.Type == ErrorType.Validation)
         {
@@ -96,8 +99,7 @@ internal sealed class JsonItemReader(TextReader text, ItemConverter converter, b
         }
         catch (TableException)
         {
-            _isLost = !piece.IsAlone;
-            diagnostics.Mistake(piece.Line, $"No complete and valid JSON object begins here. {SyntaxErrorIn(piece)}");
+            diagnostics.Mistake(piece.Line, SyntaxErrorIn(piece));
         }
         return null;
     }

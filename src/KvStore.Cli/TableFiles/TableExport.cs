@@ -28,12 +28,14 @@ internal sealed class TableExport(TableClient cluster, IReadOnlyList<JsonElement
     public async Task<ExportPosition> Run(int? rate, CancellationToken cancelled)
     {
         using var progress = new ProgressLine();
-        var (place, limit) = (output.Start, Math.Clamp(rate / 10 ?? PageItems, 1, PageItems));
-        var (pace, read) = (new Pace(rate), 0);
+        using var pace = RateLimit.Of(rate);
+        var place = output.Start;
+        var limit = RateLimit.BatchSize(rate, PageItems);
+        var read = 0;
         while (place.Bucket < tables.Count)
         {
             var name = tables[place.Bucket].Text("TableName");
-            await pace.Wait(read, cancelled);
+            if (pace is not null) await pace.Wait(read, cancelled);
             var (items, next) = await cluster.Scan(name, place.After ?? "", limit);
             if (next.Length == 0 && (await cluster.Describe(name)).Text("TableId") != tables[place.Bucket].Text("TableId"))
                 throw new CliException(ExitCode.Failed, $"Table '{name}' was deleted and created again");

@@ -106,10 +106,10 @@ internal sealed class TableImportRun(TableImportPlan plan, TableClient cluster, 
 
     private async Task StartAll(RequestWindow<BatchResult> writes, SendLimit limit, int? rate, CancellationToken stop)
     {
-        var pace = new Pace(rate);
-        foreach (var (table, items) in Batches(Math.Clamp(rate / 10 ?? ItemBatch.MaxItems, 1, ItemBatch.MaxItems)))
+        using var pace = RateLimit.Of(rate);
+        foreach (var (table, items) in Batches(RateLimit.BatchSize(rate, ItemBatch.MaxItems)))
         {
-            await pace.Wait(items.Count, stop);
+            if (pace is not null) await pace.Wait(items.Count, stop);
             stop.ThrowIfCancellationRequested();
             var next = 0;
             while (next < items.Count && limit.IsNextRepeated && !_creating.Contains(table.Name))

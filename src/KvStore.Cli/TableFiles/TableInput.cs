@@ -58,7 +58,7 @@ internal sealed class TableInput
     {
         try
         {
-            var start = StartOf(file, EncodingOf(file, "utf-8"));
+            var start = StartOf(file, EncodingOf(file, asked: null));
             return IsIon(start) || JsonForms.BeginsLikeTable(start);
         }
         catch (BadRowException)
@@ -75,11 +75,17 @@ internal sealed class TableInput
     /// <summary>Reads a small file that has one JSON object.</summary>
     public static JsonElement ReadDocument(string path)
     {
-        using var text = new StreamReader(path);
+        using var reader = new StreamReader(path);
         var start = new char[4 * Tables.TableLimits.DefinitionBytes];
+        var text = new string(start, 0, reader.ReadBlock(start));
+        var invalid = text.IndexOf('\uFFFD', StringComparison.Ordinal);
+        if (invalid >= 0)
+            throw new CliException(
+                ExitCode.Failed,
+                $"{path}, line {text.AsSpan(0, invalid).Count('\n') + 1} is not UTF-8; nothing was written. Save it as UTF-8.");
         try
         {
-            using var json = RequestJson.Parse(Encoding.UTF8.GetBytes(start, 0, text.ReadBlock(start)));
+            using var json = RequestJson.Parse(Encoding.UTF8.GetBytes(text));
             return json.RootElement.Clone();
         }
         catch (Tables.Errors.TableException)
@@ -129,7 +135,7 @@ internal sealed class TableInput
     {
         try
         {
-            var encoding = EncodingOf(file, options.Encoding ?? "utf-8");
+            var encoding = EncodingOf(file, options.Encoding);
             var start = StartOf(file, encoding);
             if (IsIon(start)) throw TextEncodings.Ion();
             if (options.Csv is null or { Format: not RowFormat.Csv, Header: null }
@@ -138,11 +144,7 @@ internal sealed class TableInput
                 if (options.Csv is null) return (encoding, null);
                 throw new BadRowException("This is JSON, and --separator and --ignore-column apply only to CSV.");
             }
-            if (options.Encoding is not null || IsCompressed(file)) return (encoding, start);
-            // Spreadsheets save CSV in a code page, whereas JSON is Unicode.
-            encoding = TextEncodings.Of(file, asked: null);
-            if (encoding.IsSingleByte) diagnostics.Note(TextEncodings.CodePageNote);
-            return (encoding, StartOf(file, encoding));
+            return (encoding, start);
         }
         catch (Exception problem) when (problem is BadRowException or InvalidDataException)
         {
@@ -163,15 +165,14 @@ internal sealed class TableInput
         return signature == (0x1F, 0x8B);
     }
 
-    private static Encoding EncodingOf(Stream file, string asked)
+    private static Encoding EncodingOf(Stream file, string? asked)
     {
         using var unpacked = IsCompressed(file) ? new GZipStream(file, CompressionMode.Decompress, leaveOpen: true) : null;
         var start = new byte[TextEncodings.SignatureBytes];
         var length = (unpacked ?? file).ReadAtLeast(start, start.Length, throwOnEndOfStream: false);
         // DynamoDB compresses an empty file for an empty partition.
         if (unpacked is not null && length == 0) return Encoding.UTF8;
-        var isWide = asked == "utf-8" && start.AsSpan(0, length).Contains((byte)0);
-        return TextEncodings.Of(new MemoryStream(start, 0, length), isWide ? null : asked);
+        return TextEncodings.Of(new MemoryStream(start, 0, length), asked);
     }
 
     private static string StartOf(Stream file, Encoding encoding)

@@ -1,3 +1,4 @@
+using System.Text;
 using Akka.Actor;
 using KvStore.Core.Identity;
 using KvStore.Transport.Connections;
@@ -77,8 +78,23 @@ internal sealed class ClientLogin(KvClientOptions options, TimeProvider timers)
         }
     }
 
+    /// <summary>Invalid bytes are an error, because replacing them would send another password.</summary>
+    internal static async Task<string> ReadPasswordFile(string file, CancellationToken cancelled)
+    {
+        try
+        {
+            var strict = new UTF8Encoding(encoderShouldEmitUTF8Identifier: true, throwOnInvalidBytes: true);
+            return (await File.ReadAllTextAsync(file, strict, cancelled)).TrimEnd('\r', '\n');
+        }
+        catch (DecoderFallbackException)
+        {
+            // The decoder's message quotes bytes of the password.
+            throw new InvalidDataException($"{file} is not UTF-8. Save the file as UTF-8");
+        }
+    }
+
     private async Task<string> ReadPassword(CancellationToken cancelled) =>
         options.PasswordProvider is { } provider ? await provider(cancelled)
-        : options.PasswordFile is { } file ? (await File.ReadAllTextAsync(file, cancelled)).TrimEnd('\r', '\n')
+        : options.PasswordFile is { } file ? await ReadPasswordFile(file, cancelled)
         : options.Password ?? "";
 }

@@ -59,7 +59,7 @@ public sealed class AccountCommandsSpec(AccountCommandsSpec.OpenNode node) : ICl
     {
         await node.Create("rotating", Rights.Of(Role.Read));
         var input = Console.In;
-        using var typed = new StringReader("from the input \n");
+        using var typed = new StringReader("\uFEFFfrom the input \n");
         Console.SetIn(typed);
         try
         {

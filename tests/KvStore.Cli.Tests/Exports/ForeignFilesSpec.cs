@@ -24,12 +24,34 @@ public sealed class ForeignFilesSpec
     [InlineData("utf-8", "")]
     [InlineData("utf-8", "\uFEFF")]
     [InlineData("utf-16", "\uFEFF")]
-    [InlineData("utf-16", "")]
     [InlineData("utf-16BE", "\uFEFF")]
     [InlineData("utf-32", "\uFEFF")]
-    [InlineData("windows-1252", "")]
+    [InlineData("utf-32BE", "\uFEFF")]
     public void Every_encoding_gives_the_same_text(string encoding, string mark) =>
         Assert.Equal("café=5 €", Pairs(Taken(TextEncodings.Named(encoding)!.GetBytes($"{mark}key,value\ncafé,5 €\n"))));
+
+    [Theory]
+    [InlineData("windows-1252", "key,value\na,1\ncafé,2", "line 3: Some bytes are invalid")]
+    [InlineData("windows-1252", "\nkey,value,Größe\na,1\ncafé,2", "line 2: Some bytes are invalid")]
+    [InlineData("windows-1252", "[\n{\"key\":\"a\",\"value\":1},{\"value\":2,\n\"key\":\"café\"}]", "in line 3")]
+    [InlineData("utf-16", "key,value\na,1\ncafé,2", "line 1: The text has zero bytes")]
+    [InlineData("utf-16BE", "key,value\na,1\ncafé,2", "line 1: The text has zero bytes")]
+    public void Another_encoding_without_a_byte_order_mark_must_be_named(string encoding, string text, string words)
+    {
+        var file = TextEncodings.Named(encoding)!.GetBytes(text);
+        var mistake = Assert.Single(Read(file).Findings.Mistakes);
+        Assert.Contains(words, mistake, StringComparison.Ordinal);
+        Assert.Contains("--encoding", mistake, StringComparison.Ordinal);
+        Assert.Equal("a=1|café=2", Pairs(Read(file, new InputOptions { Encoding = encoding }).Rows));
+    }
+
+    [Fact]
+    public void A_byte_order_mark_overrides_the_option_and_admits_no_invalid_bytes()
+    {
+        var file = Utf8("\uFEFFkey,value\na,é");
+        Assert.Equal("a=é", Pairs(Taken(file, new InputOptions { Encoding = "windows-1252" })));
+        AssertMistake("line 2: Some bytes are", [.. file, 0xFF]);
+    }
 
     [Theory]
     [InlineData("'007")]

@@ -80,7 +80,8 @@ public sealed class JsonDumpsSpec
 
     [Theory]
     [InlineData("""[{"key":"a","value":1},{"key":"b","value":tru}]""", "entry 2: The JSON is wrong")]
-    [InlineData("""[{"key":"a","value":1}] []""", "entry 1: More text follows")]
+    [InlineData("""[{"key":"a","value":1}] []""", "entry 2: More text follows the end of the JSON, in line 1")]
+    [InlineData("[\r{\"key\":1,\"value\":1},\r\n\n{\"key\" 2}]", "entry 2: The JSON is wrong or cut off in line 4")]
     [InlineData("""[{"user":"anna","tags":["a"]}]""", "entry 1: There is neither a key nor a value")]
     [InlineData("""{"a":{"type":"graph","value":[]}}""", "entry 1: The type 'graph' is not known")]
     [InlineData("""{"a":{"type":"zset","value":[["m"]]}}""", "entry 1: The value '[[\"m\"]]' is not a valid zset")]

@@ -128,7 +128,7 @@ public sealed class JournalFilesSpec : IDisposable
     {
         File.WriteAllText(Path.Combine(_folder, name), text, Encoding.GetEncoding(encoding));
         var mapping = new SqlMapping(new Dictionary<string, string> { ["snapshot"] = "", ["journal_metadata"] = "" });
-        using var source = new FileSource(_folder, mapping, encoding: null)
+        using var source = new FileSource(_folder, mapping, encoding == "latin1" ? encoding : null)
         {
             Cells = cells,
             AllowsSimilarNames = allowsSimilarNames,

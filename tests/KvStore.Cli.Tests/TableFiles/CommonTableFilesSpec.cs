@@ -30,7 +30,7 @@ public sealed class CommonTableFilesSpec
     [MemberData(nameof(Forms))]
     public void Every_form_gives_the_same_items_with_every_separator_encoding_and_line_end(string form)
     {
-        Encoding[] encodings = [Encoding.UTF8, Encoding.Unicode, new UnicodeEncoding(true, false), Encoding.UTF32];
+        Encoding[] encodings = [Encoding.UTF8, Encoding.Unicode, Encoding.BigEndianUnicode, Encoding.UTF32];
         var texts = ",;\t|".Select(separator => form.Replace('~', separator)).Distinct()
             .SelectMany(text => new[] { text, text.ReplaceLineEndings("\r\n"), text.ReplaceLineEndings("\r") }).ToList();
         var files = texts.Select(text => Encoding.UTF8.GetBytes(text))
@@ -44,15 +44,30 @@ public sealed class CommonTableFilesSpec
         }
     }
 
-    [Fact]
-    public void A_code_page_is_detected_in_CSV_and_must_be_named_for_JSON()
+    [Theory]
+    [InlineData("id;Items;say\nä;[{\"N\":\"1\"}];", 2)]
+    [InlineData(PlainA, 1)]
+    [InlineData("{\"Items\":[\n\n" + A + "]}", 3)]
+    public void A_code_page_must_be_named(string text, int line)
     {
-        var (items, findings) = TableFilesSpec.Read(Encoding.Latin1.GetBytes(("id~Items~say" + CsvRows).Replace('~', ';')));
-        Assert.Equal([A, B], items);
-        Assert.Equal([TextEncodings.CodePageNote], findings.Notes);
-        var json = Encoding.Latin1.GetBytes(PlainA);
-        Assert.Contains("--encoding", Assert.Single(TableFilesSpec.Read(json).Findings.Mistakes), StringComparison.Ordinal);
-        Assert.Equal([A], TableFilesSpec.Read(json, new TableImportOptions([]) { Encoding = "latin1" }).Items);
+        var file = Encoding.Latin1.GetBytes(text);
+        Assert.Equal([$"line {line}: {TextEncodings.InvalidBytes}"], TableFilesSpec.Read(file).Findings.Mistakes);
+        Assert.Equal([A], TableFilesSpec.Read(file, new TableImportOptions([]) { Encoding = "latin1" }).Items);
+    }
+
+    [Theory]
+    [InlineData("\n")]
+    [InlineData("\r\n")]
+    [InlineData("\r")]
+    public void An_error_far_into_a_file_names_its_line(string end)
+    {
+        var lines = string.Concat(Enumerable.Repeat($"{{\"id\":\"😀\"}},{end}", 9_000));
+        var array = Read($"[{end}{lines}{{\"id\" 1}}]");
+        Assert.Equal(9_000, array.Items.Count);
+        Assert.Contains("in line 9002.", Assert.Single(array.Findings.Mistakes), StringComparison.Ordinal);
+        var (items, findings) = Read($"{lines}{{\"id\":1{end}{end}{PlainA}");
+        Assert.Equal(A, items[^1]);
+        Assert.StartsWith("line 9001: No complete", Assert.Single(findings.Mistakes), StringComparison.Ordinal);
     }
 
     [Theory]
@@ -139,7 +154,7 @@ public sealed class CommonTableFilesSpec
     [Trait("Run", "Release")]
     public void A_large_document_is_read_in_pieces_with_the_same_result()
     {
-        var gap = new string(' ', JsonPieces.WholeCharacters);
+        var gap = new string(' ', ItemDocuments.WholeBytes);
         using var file = new MemoryStream(Encoding.UTF8.GetBytes(
             "{\"one\":[\n" + Put + A + "}},\n" + Put + gap + B + "}}],\"two\":" + Requests + "}"));
         var findings = new ReadDiagnostics();

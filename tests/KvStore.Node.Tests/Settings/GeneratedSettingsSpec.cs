@@ -23,8 +23,8 @@ public sealed class GeneratedSettingsSpec
 
     [Fact]
     public void Any_text_is_parsed_or_reported_as_an_error() => ParserFuzzer.Run<FormatException>(
-        [.. Valid.Select(Encoding.UTF8.GetBytes)], bytes => HoconReader.ReadText(SettingsText.Of(bytes)).ToConfig() is not null,
-        BytesPerByte);
+        [.. Valid.Select(Encoding.UTF8.GetBytes)],
+        bytes => HoconReader.ReadText(SettingsText.Read(new MemoryStream(bytes))).ToConfig() is not null, BytesPerByte);
 
     [Theory]
     [InlineData("a{0} = {0}\n")]

@@ -18,8 +18,6 @@ public sealed class SettingsTextSpec : IDisposable
         { "UTF-8 with a byte-order mark", new UTF8Encoding(true) },
         { "UTF-16", new UnicodeEncoding(bigEndian: false, byteOrderMark: true) },
         { "UTF-16, the other way round", new UnicodeEncoding(bigEndian: true, byteOrderMark: true) },
-        { "UTF-16 without a byte-order mark", new UnicodeEncoding(bigEndian: false, byteOrderMark: false) },
-        { "UTF-16, the other way round, without a byte-order mark", new UnicodeEncoding(bigEndian: true, byteOrderMark: false) },
     };
 
     [Theory]
@@ -34,6 +32,18 @@ public sealed class SettingsTextSpec : IDisposable
             Assert.True(configuration.NewReader().Text("kv-store.node.rack") == "Käfig 7", what);
             Assert.Equal("my node.conf:4", configuration.Where("kv-store.quorum.r"));
         }
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void UTF_16_without_a_byte_order_mark_is_an_error(bool isBigEndian)
+    {
+        var file = Path.Combine(_folder, "n.conf");
+        File.WriteAllText(file, Settings, new UnicodeEncoding(isBigEndian, byteOrderMark: false));
+        Assert.EndsWith("like UTF-16 without a byte order mark. Save the file as UTF-8",
+            Assert.Single(Assert.Throws<SettingsException>(() => NodeConfiguration.Load(file, [], [])).Mistakes),
+            StringComparison.Ordinal);
     }
 
     [Fact]

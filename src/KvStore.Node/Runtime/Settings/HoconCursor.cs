@@ -68,8 +68,13 @@ internal sealed class HoconCursor(string text, string? name)
     public string TakeBlanks() => TakeWhile(() => AtBlank);
 
     /// <summary>Consumes unquoted text, up to the next whitespace or reserved character.</summary>
-    public string TakeUnquoted(bool isKey) =>
-        Readable(TakeWhile(() => !AtBlank && !AtLineEnd && !AtReserved && !(isKey && (Current == '.' || Sees("+=")))), Line);
+    public string TakeUnquoted(bool isKey)
+    {
+        var taken = TakeWhile(() => !AtBlank && !AtLineEnd && !AtReserved && !(isKey && (Current == '.' || Sees("+="))));
+        if (taken.Contains('\0', StringComparison.Ordinal))
+            throw Error("the text has zero bytes, like UTF-16 without a byte order mark. Save the file as UTF-8", Line);
+        return Readable(taken, Line);
+    }
 
     /// <summary>Consumes the quoted string at the cursor.</summary>
     public string TakeQuoted()
