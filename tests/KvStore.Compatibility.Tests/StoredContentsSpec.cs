@@ -106,7 +106,7 @@ public sealed class StoredContentsSpec : IDisposable
     public void The_backup_of_the_join_at_version_5_has_the_ring_change_in_flight()
     {
         StoredCluster.Of("0.5.0, joining").UnpackBackupTo(_directory);
-        Assert.True(BackupFolder.Open(_directory).Read().Ring is { IsChanging: true, Level: 5 });
+        Assert.True(BackupFolder.Open(_directory).Read() is { Ring: { IsChanging: true, Level: 5 }, Copies.Count: 4 });
     }
 
     [Fact]

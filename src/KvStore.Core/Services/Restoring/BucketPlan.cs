@@ -1,7 +1,6 @@
 using System.Collections.Immutable;
 using KvStore.Core.Buckets;
 using KvStore.Core.Coordination;
-using KvStore.Core.Identity;
 using KvStore.Core.Placement;
 using KvStore.Core.RollingUpgrade;
 
