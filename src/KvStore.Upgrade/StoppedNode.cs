@@ -25,7 +25,7 @@ internal sealed class StoppedNode
     }
 
     /// <summary>The prefix of the records that a conversion keeps until it ends.</summary>
-    public static byte[] WorkArea { get; } = [0x00, 0x0F];
+    public static byte[] WorkArea { get; } = [0x00, 0x1F];
 
     public string Directory { get; }
 
