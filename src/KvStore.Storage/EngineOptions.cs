@@ -27,10 +27,10 @@ public enum Compression : byte
     /// <summary>Brotli at quality 1. <see cref="Zstd"/> is faster and compresses better.</summary>
     Brotli = 1,
 
-    /// <summary>LZ4, the fastest. Releases before 0.3.0 cannot read it.</summary>
+    /// <summary>LZ4, the fastest.</summary>
     Lz4 = 2,
 
-    /// <summary>Zstandard at level 1, which gives the smallest tables. Releases before 0.3.0 cannot read it.</summary>
+    /// <summary>Zstandard at level 1, which gives the smallest tables.</summary>
     Zstd = 3,
 }
 

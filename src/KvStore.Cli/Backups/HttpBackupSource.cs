@@ -16,7 +16,7 @@ internal sealed class HttpBackupSource : ILogSource, IAsyncDisposable
     private const int QuestionsForCounts = 3;
 
     private readonly MemberEndpoints _endpoints;
-    private readonly ConcurrentDictionary<(NodeId Node, bool ForHints), Checkpoint> _held = [];
+    private readonly ConcurrentDictionary<NodeId, Checkpoint> _held = [];
     private readonly PeriodicTimer _renewals = new(NodeCheckpoints.Lease / 10);
     private readonly Task _renewing;
 
@@ -58,12 +58,18 @@ internal sealed class HttpBackupSource : ILogSource, IAsyncDisposable
         return [.. counts.Values];
     }
 
-    public Task<Checkpoint?> Take(NodeId node, bool forHints, CancellationToken cancelled) =>
-        Hold(node, forHints, $"holder={Holder}{(forHints ? "-hints&onlyForHints=true" : "")}", cancelled);
-
-    public async Task<Checkpoint> TakeBase(NodeId node, string reader, LogUse use, CancellationToken cancelled) =>
-        await Hold(node, forHints: false, $"holder={reader}&log={(use == LogUse.Follow ? "follow" : "once")}", cancelled)
-        ?? throw new NodeUnavailableException("It took no checkpoint.");
+    public async Task<Checkpoint> TakeBase(NodeId node, string reader, LogUse use, CancellationToken cancelled)
+    {
+        var log = use == LogUse.Follow ? "follow" : "once";
+        var path = $"/v1/checkpoints?holder={reader}&log={log}&maxClusterVersion={ClusterVersion.Highest}";
+        var checkpoint = (await _endpoints[node].Ask<Taken>(HttpMethod.Post, path, cancelled)).Checkpoint
+            ?? throw new NodeUnavailableException("It took no checkpoint.");
+        if (checkpoint.Node != node)
+            throw new NodeUnavailableException(
+                "Several nodes answer at its HTTP address. Name a node itself, not a load balancer.");
+        _held[node] = checkpoint;
+        return checkpoint;
+    }
 
     public async Task DropCheckpoints()
     {
@@ -111,16 +117,6 @@ internal sealed class HttpBackupSource : ILogSource, IAsyncDisposable
     }
 
     private static string PathOf(Checkpoint checkpoint) => $"/v1/checkpoints/{Uri.EscapeDataString(checkpoint.Id)}";
-
-    private async Task<Checkpoint?> Hold(NodeId node, bool forHints, string query, CancellationToken cancelled)
-    {
-        var path = $"/v1/checkpoints?{query}&maxClusterVersion={ClusterVersion.Highest}";
-        if ((await _endpoints[node].Ask<Taken>(HttpMethod.Post, path, cancelled)).Checkpoint is not { } checkpoint) return null;
-        return checkpoint.Node == node
-            ? _held[(node, forHints)] = checkpoint
-            : throw new NodeUnavailableException(
-                "Several nodes answer at its HTTP address. Name a node itself, not a load balancer.");
-    }
 
     private async Task Renew()
     {

@@ -42,7 +42,7 @@ internal sealed class ClusterReader(KvClient client, RetryPolicy retries, Cancel
         await foreach (var listed in KeyPages.Read(ring, from, start => Page(bucket, start))) yield return listed.Key;
     }
 
-    /// <summary>Prepares a scan of a bucket's states. It needs cluster version 6, and the right to read all keys.</summary>
+    /// <summary>Prepares a scan of a bucket's states. It needs the right to read all keys.</summary>
     /// <param name="bucket">A bucket that is not strong.</param>
     /// <param name="pattern">A pattern that the nodes apply, or none.</param>
     public async Task<PagedScan> Scan(BucketDefinition bucket, Key pattern) => new(

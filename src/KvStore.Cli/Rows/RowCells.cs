@@ -156,9 +156,7 @@ internal sealed partial class RowCells
         : Types.TryGetValue(word, out var type) ? type
         : throw Refused(Wrong(Column.Type, $"is not known to this release, which has {string.Join(", ", Types.Keys)}").Message);
 
-    /// <summary>
-    /// Parses the database number. Earlier releases ignore this column, so files with names in it must still import.
-    /// </summary>
+    /// <summary>Parses the database number. A name is ignored, so that files with names in this column import.</summary>
     private int? Database() => Word(Column.Database) is not { } word || !word.Any(char.IsAsciiDigit) ? null
         : int.TryParse(word, NumberStyles.None, CultureInfo.InvariantCulture, out var number) ? number
         : throw Wrong(Column.Database, "must be a database number, 0 or greater");

@@ -135,7 +135,7 @@ internal sealed class BaseKeeper(ILogSource source, BackupWriter writer, FollowO
     /// <summary>Copying a base can take hours, so the rounds follow the logs meanwhile.</summary>
     private void BeginRuns(ClusterCheckpoints taken)
     {
-        writer.Commit(catalog => taken.Parts.Aggregate(catalog, (sum, part) => sum.Begin(part.Checkpoint, taken.Cut!.Value)));
+        writer.Commit(catalog => taken.Parts.Aggregate(catalog, (sum, part) => sum.Begin(part.Checkpoint, taken.Cut)));
         _needsLogs = false;
     }
 

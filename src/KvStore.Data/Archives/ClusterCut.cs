@@ -15,9 +15,6 @@ internal sealed class ClusterCut(
 
     public long CopiedBytes => Interlocked.Read(ref _copied);
 
-    /// <summary>Whether a node could not stamp its log, because it has a cluster version below 5.</summary>
-    public bool IsUnsupported { get; private set; }
-
     /// <summary>Returns null if no node took part.</summary>
     public async Task<ClusterCheckpoints?> Take(CancellationToken cancelled)
     {
@@ -25,18 +22,15 @@ internal sealed class ClusterCut(
         var taken = await OnEach(members, node => source.TakeBase(node, options.Reader, options.LogUse, cancelled));
         try
         {
+            // Without a stamp, no log continues the checkpoint, so the copy could not be brought to the cut.
             foreach (var checkpoint in taken.Values.Where(one => one.Stamp == 0))
-            {
-                IsUnsupported = true;
-                away[checkpoint.Node] = $"Its cluster version is below 5. See {options.Kv} upgrade.";
-            }
-            if (IsUnsupported && options.LogUse == LogUse.Once) return null;
+                away[checkpoint.Node] = $"It keeps no commit log for backups. See {options.Kv} upgrade.";
             var positions = (await OnEach(taken.Keys, node => source.Position(node, cancelled))).Values;
             if (positions.Count == 0) return null;
             var cut = CutOf([.. positions], [.. taken.Values]);
             var copied = (await OnEach(taken.Keys, node => Copy(taken[node], cut, cancelled))).Values;
             if (copied.Select(one => one.Seal.Ring).MaxBy(one => one.Epoch) is not { } ring) return null;
-            return new(ring, [.. copied.Select(one => one.Part).Where(part => ring.Contains(part.Node))]) { Cut = cut };
+            return new(ring, cut, [.. copied.Select(one => one.Part).Where(part => ring.Contains(part.Node))]);
         }
         finally
         {
@@ -71,11 +65,8 @@ internal sealed class ClusterCut(
             Interlocked.Add(ref _copied, file.Bytes);
             chunks.Add(file);
         }
-        return (seal, new ClusterCheckpoints.Part(start, IsForHints: false)
-        {
-            WholePartitions = seal.WholePartitions,
-            Log = new CopyLog(start.DataSet, start.Sequence, start.Stamp, chunks),
-        });
+        var log = new CopyLog(start.DataSet, start.Sequence, start.Stamp, chunks);
+        return (seal, new ClusterCheckpoints.Part(start, log, seal.WholePartitions));
 
         static NodeUnavailableException Lost() => new("It no longer has the log after its checkpoint.");
     }

@@ -11,7 +11,7 @@ namespace KvStore.Data.Archives;
 /// <param name="isStillAt">Returns whether another archive, at a given place, has a given name.</param>
 internal sealed class FollowerNames(IReadOnlyDictionary<string, DateTimeOffset?> reported, Func<string, string, bool> isStillAt)
 {
-    /// <summary>Stands for the time of a backup whose files are lost. Nodes of release 0.4.0 report it so.</summary>
+    /// <summary>Stands for the time of a backup whose files are lost.</summary>
     public static readonly DateTimeOffset Lost = RestorableInterval.Withdrawn.To.Time;
 
     /// <summary>The command that invokes kv, for messages.</summary>

@@ -21,9 +21,6 @@ internal sealed class LocalSource(
     public Task<IReadOnlyList<BucketCount>> Counts(NodeId asked, CancellationToken cancelled) =>
         Task.FromResult<IReadOnlyList<BucketCount>>([]);
 
-    public Task<Checkpoint?> Take(NodeId node, bool forHints, CancellationToken cancelled) =>
-        At(node, all => all.Take(forHints ? "local-hints" : "local", forHints), cancelled);
-
     public async Task<Checkpoint> TakeBase(NodeId node, string reader, LogUse use, CancellationToken cancelled)
     {
         var checkpoint = await At(node, all => all.Take(reader, onlyForHints: false, use)!, cancelled);

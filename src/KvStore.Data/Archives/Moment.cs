@@ -15,7 +15,7 @@ internal readonly record struct Moment(long Stamp, DateTimeOffset Time)
 /// <summary>A period in which the archived logs overlap every write quorum.</summary>
 internal sealed record RestorableInterval(Moment From, Moment To)
 {
-    /// <summary>Tells a node that no time can be restored any more. A node of release 0.4.0 reports a stall since 1970.</summary>
+    /// <summary>Tells a node that no time can be restored any more.</summary>
     public static RestorableInterval Withdrawn { get; } = new(new(0, DateTimeOffset.UnixEpoch), new(0, DateTimeOffset.UnixEpoch));
 }
 

@@ -47,8 +47,8 @@ internal sealed record BackupManifest(
 /// </summary>
 /// <param name="Node">The node.</param>
 /// <param name="IsForHints">
-/// Whether it was taken before all other copies, because the node held hints that it might deliver during the backup. Only the
-/// states that its hints refer to are needed from such a copy.
+/// Only in an old backup without a cut: whether it was taken before all other copies, because the node held hints that it might
+/// deliver during the backup. Only the states that its hints refer to are needed from such a copy.
 /// </param>
 /// <param name="WholePartitions">The partitions of which the node is a complete primary; empty in a copy for hints.</param>
 /// <param name="Files">The engine's files.</param>

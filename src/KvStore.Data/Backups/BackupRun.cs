@@ -5,23 +5,20 @@ using KvStore.Data.Archives;
 namespace KvStore.Data.Backups;
 
 /// <summary>
-/// One backup run: takes checkpoints, copies their files and writes the manifest. A node that fails during the run is omitted if
-/// the remaining nodes cover the data.
+/// One backup run: takes a cut, copies the checkpoints' files and writes the manifest. A node that fails during the run is
+/// omitted if the remaining nodes cover the data.
 /// </summary>
-internal sealed class BackupRun(IBackupSource source, BackupWriter writer, BackupOptions options)
+internal sealed class BackupRun(ILogSource source, BackupWriter writer, BackupOptions options)
 {
     private const int NodesAtOnce = 4;
 
-    private static readonly TimeSpan BetweenAttempts = TimeSpan.FromSeconds(1);
-
     private readonly ConcurrentDictionary<NodeId, string> _away = [];
-    private bool _hasWaited;
-    private long _logBytes;
 
     public async Task<BackupResult> Run(CancellationToken cancelled)
     {
         var (begunAt, begun) = (options.Time.GetUtcNow(), options.Time.GetTimestamp());
-        var taken = await Take(cancelled) ?? throw TooFew(["No node took a checkpoint."]);
+        var cut = new ClusterCut(source, writer, options, _away);
+        var taken = await cut.Take(cancelled) ?? throw TooFew(["No node took a checkpoint."]);
         RequireEnough(taken);
         options.OnCut?.Invoke(taken);
         var counts = await source.Counts(taken.Parts[0].Node, cancelled);
@@ -30,33 +27,20 @@ internal sealed class BackupRun(IBackupSource source, BackupWriter writer, Backu
         var copies = await Copy(taken, copier, cancelled);
         var manifest = new BackupManifest(
             writer.NextName(begunAt), begunAt, taken.Ring,
-            [.. copies.Where(copy => !_away.ContainsKey(copy.Node)).OrderBy(copy => copy.Node).ThenBy(copy => copy.IsForHints)],
+            [.. copies.Where(copy => !_away.ContainsKey(copy.Node)).OrderBy(copy => copy.Node)],
             [.. counts.Where(count => taken.Ring.Buckets.Find(count.Bucket) is not null)], RequireEnough(taken).Doubts)
         {
             Cut = taken.Cut,
         };
         writer.Commit(manifest);
-        return new BackupResult(manifest, _away, _logBytes + copier.CopiedBytes, options.Time.GetElapsedTime(begun));
-    }
-
-    private async Task<ClusterCheckpoints?> Take(CancellationToken cancelled)
-    {
-        if (source is ILogSource logs)
-        {
-            var cut = new ClusterCut(logs, writer, options, _away);
-            var taken = await cut.Take(cancelled);
-            _logBytes = cut.CopiedBytes;
-            if (!cut.IsUnsupported || options.LogUse == LogUse.Follow) return taken;
-            options.Remark?.Invoke("below cluster version 5, a backup is not one moment, and may hold part of a transaction");
-        }
-        return await ClusterCheckpoints.Take(source, _away, () => Pause(cancelled), cancelled);
+        return new BackupResult(manifest, _away, cut.CopiedBytes + copier.CopiedBytes, options.Time.GetElapsedTime(begun));
     }
 
     /// <summary>Copies a few nodes at a time. A failure that ends the backup stops all of them.</summary>
     private async Task<ConcurrentBag<NodeCopy>> Copy(ClusterCheckpoints taken, FileCopier copier, CancellationToken cancelled)
     {
         using var stop = CancellationTokenSource.CreateLinkedTokenSource(cancelled);
-        var nodes = new ConcurrentQueue<IGrouping<NodeId, ClusterCheckpoints.Part>>(taken.Parts.GroupBy(part => part.Node));
+        var parts = new ConcurrentQueue<ClusterCheckpoints.Part>(taken.Parts);
         var copies = new ConcurrentBag<NodeCopy>();
         await Task.WhenAll(Enumerable.Range(0, NodesAtOnce).Select(async _ =>
         {
@@ -64,7 +48,7 @@ internal sealed class BackupRun(IBackupSource source, BackupWriter writer, Backu
             await Task.Yield();
             try
             {
-                while (nodes.TryDequeue(out var next)) await CopyNode(next);
+                while (parts.TryDequeue(out var next)) await CopyNode(next);
             }
             catch
             {
@@ -74,29 +58,19 @@ internal sealed class BackupRun(IBackupSource source, BackupWriter writer, Backu
         }));
         return copies;
 
-        async Task CopyNode(IGrouping<NodeId, ClusterCheckpoints.Part> node)
+        async Task CopyNode(ClusterCheckpoints.Part part)
         {
             try
             {
-                foreach (var part in node)
-                {
-                    var files = await copier.Copy(part.Checkpoint, stop.Token);
-                    copies.Add(new NodeCopy(node.Key, part.IsForHints, part.WholePartitions, files) { Log = part.Log });
-                }
+                var files = await copier.Copy(part.Checkpoint, stop.Token);
+                copies.Add(new NodeCopy(part.Node, IsForHints: false, part.WholePartitions, files) { Log = part.Log });
             }
             catch (NodeUnavailableException problem)
             {
-                _away[node.Key] = problem.Message;
+                _away[part.Node] = problem.Message;
                 RequireEnough(taken);
             }
         }
-    }
-
-    private Task Pause(CancellationToken cancelled)
-    {
-        if (!_hasWaited) options.Remark?.Invoke("the ring is changing: waiting until all nodes have the same one");
-        _hasWaited = true;
-        return options.Delay(BetweenAttempts, cancelled);
     }
 
     private BackupCoverage RequireEnough(ClusterCheckpoints taken)

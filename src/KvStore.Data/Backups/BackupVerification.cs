@@ -39,7 +39,7 @@ internal sealed record BackupVerification(
             if (ProblemOf(folder, file) is { } problem) problems[file.StoredAs] = problem;
             progress?.Invoke(done += file.Bytes, all);
         }
-        // Release 0.2.0 prunes without regard to leases. A backup that it removed meanwhile is not damaged.
+        // A backup that was removed meanwhile is not damaged.
         List<Hit> hits = [];
         var backups = names.Intersect(folder.Names()).Select(name => Judge(folder, name, problems, hits)).ToList();
         var damaged = hits.GroupBy(hit => (hit.Path, hit.Problem, hit.Node)).Select(file =>

@@ -6,7 +6,7 @@ namespace KvStore.Data.Backups;
 /// <summary>A node's description of a checkpoint that it has taken.</summary>
 /// <param name="Id">Unique among all checkpoints that this node has ever taken.</param>
 /// <param name="Node">The node.</param>
-/// <param name="EpochBefore">The epoch of the node's ring when the checkpoint started.</param>
+/// <param name="EpochBefore">The epoch of the node's ring when the checkpoint started. The kv of 0.5.0 expects it.</param>
 /// <param name="Ring">The node's ring when the checkpoint finished.</param>
 /// <param name="WholePartitions">The partitions of which the node is a complete primary.</param>
 /// <param name="Files">The engine's files.</param>
@@ -23,10 +23,8 @@ internal sealed record Checkpoint(
     /// <summary>The lowest cut that it can serve; 0 if the node does not keep its commit log for the holder.</summary>
     public long Stamp { get; init; }
 
-    /// <summary>The partitions whose logs are still copying their rows. Release 0.4.0 does not report them.</summary>
+    /// <summary>The partitions whose logs are still copying their rows.</summary>
     public IReadOnlyList<int> CopyingPartitions { get; init; } = [];
-
-    public bool WasTakenAt(RingEpoch epoch) => EpochBefore == epoch && Ring.Epoch == epoch;
 }
 
 /// <summary>A <see cref="BackupFile"/> whose checksum is not yet known.</summary>

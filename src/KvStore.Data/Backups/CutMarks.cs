@@ -48,7 +48,7 @@ internal sealed class CutMarks(LsmStore store) : ILogMarker
 
     public void Begin() => Adopt(1);
 
-    /// <summary>Adopts the stamp of a message, or ignores 0. A stamp proves that the cluster version allows stamps.</summary>
+    /// <summary>Adopts the stamp of a message, or ignores 0. After the first, this node stamps too.</summary>
     public void Adopt(long stamp)
     {
         if (stamp == 0 || _now is not { } now) return;

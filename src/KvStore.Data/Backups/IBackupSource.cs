@@ -14,12 +14,6 @@ internal interface IBackupSource
     /// <summary>Returns the counts of the buckets that can be counted.</summary>
     Task<IReadOnlyList<BucketCount>> Counts(NodeId asked, CancellationToken cancelled);
 
-    /// <summary>
-    /// Takes a checkpoint on a node, replacing its previous one of the same kind. Returns null if the checkpoint is for hints and
-    /// the node has none.
-    /// </summary>
-    Task<Checkpoint?> Take(NodeId node, bool forHints, CancellationToken cancelled);
-
     Task<string> ChecksumOf(Checkpoint checkpoint, string file, CancellationToken cancelled);
 
     /// <summary>Fills all of <paramref name="piece"/>.</summary>

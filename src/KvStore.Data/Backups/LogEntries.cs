@@ -7,7 +7,7 @@ namespace KvStore.Data.Backups;
 
 /// <summary>
 /// The encoding in which a node serves its commit log (docs/internals/cuts.md). In a skip and in a part of an image, the count
-/// exceeds the length. Release 0.4.0 rejects that as malformed, so it cannot restore a log without its images.
+/// exceeds the length.
 /// </summary>
 internal static class LogEntries
 {

@@ -26,9 +26,8 @@ internal sealed class RemotingBackupSource(ActorSystem system, KvNode own) : ILo
     public Task<IReadOnlyList<BucketCount>> Counts(NodeId asked, CancellationToken cancelled) =>
         Task.FromResult<IReadOnlyList<BucketCount>>([]);
 
-    public Task<Checkpoint?> Take(NodeId node, bool forHints, CancellationToken cancelled) => throw OnlyFollows();
-
-    public Task DropReader(NodeId node, string reader, CancellationToken cancelled) => throw OnlyFollows();
+    public Task DropReader(NodeId node, string reader, CancellationToken cancelled) =>
+        throw new NotSupportedException("Single backups use the HTTP port.");
 
     public async Task<Checkpoint> TakeBase(NodeId node, string reader, LogUse use, CancellationToken cancelled)
     {
@@ -69,8 +68,6 @@ internal sealed class RemotingBackupSource(ActorSystem system, KvNode own) : ILo
 
     public Task Release(NodeId node, string reader, ulong through, RestorableInterval? restorable, CancellationToken cancelled) =>
         Send(new(node, Kind.Release) { Name = reader, Through = through, Restorable = restorable }, cancelled);
-
-    private static NotSupportedException OnlyFollows() => new("Single backups use the HTTP port.");
 
     private byte[] Encode(BackupCall call) => JsonSerializer.SerializeToUtf8Bytes(
         call with { Checkpoint = _held.GetValueOrDefault(call.Node, "") }, BackupJson.Options);

@@ -154,7 +154,7 @@ internal sealed class Connector(
 
 /// <summary>The result of a connection attempt.</summary>
 /// <param name="DirectConnection">The established connection, or null on failure.</param>
-/// <param name="Unsupported">Whether the peer listens but does not support such connections: an older release, or Akka.NET's own
+/// <param name="Unsupported">Whether the peer listens but does not support such connections, as with Akka.NET's own
 /// transport.</param>
 /// <param name="Reason">A description of the failure.</param>
 internal readonly record struct ConnectResult(DirectConnection? DirectConnection, bool Unsupported, string Reason);

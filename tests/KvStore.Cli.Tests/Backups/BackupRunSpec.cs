@@ -81,20 +81,22 @@ public sealed class BackupRunSpec
     }
 
     [Fact]
-    public async Task A_hint_is_backed_up_whenever_it_is_delivered_between_checkpoints()
+    public async Task A_hint_is_backed_up_whenever_it_is_delivered_during_the_cut()
     {
         using var cluster = new DiskCluster(4);
         var (primary, fallback) = (cluster.Nodes[0], cluster.Nodes[3]);
-        for (var moment = 0; moment < 2 * cluster.Nodes.Length; moment++)
+        // Each node takes a checkpoint, reports its position and seals its log.
+        for (var moment = 0; moment < 3 * cluster.Nodes.Length; moment++)
         {
             var (key, until) = ($"k{moment}", moment);
             fallback.KeepFor(primary, key, "kept");
-            cluster.BeforeTake = (_, _) =>
+            cluster.BeforeCutStep = _ =>
             {
                 if (until-- == 0) fallback.HandOver(primary, key);
             };
             await cluster.Backup();
-            Assert.Contains("kept", cluster.Values(key));
+            Assert.True(until < 0, "the hint was delivered");
+            Assert.Contains("kept", await cluster.ValuesAtCut(key));
         }
     }
 
@@ -103,27 +105,28 @@ public sealed class BackupRunSpec
     {
         using var cluster = new DiskCluster(2);
         cluster.Nodes[1].Put("k", "moved");
-        cluster.BeforeTake = (node, forHints) =>
+        cluster.BeforeCutStep = node =>
         {
-            if (forHints || node != cluster.Nodes[1]) return;
-            cluster.BeforeTake = null;
+            if (node != cluster.Nodes[1]) return;
+            cluster.BeforeCutStep = null;
             node.HandOver(cluster.Nodes[0], "k");
             cluster.NextEpoch();
         };
         var backup = (await cluster.Backup()).Manifest;
-        Assert.Equal(["moved"], cluster.Values("k"));
+        Assert.Equal(["moved"], await cluster.ValuesAtCut("k"));
         Assert.Equal(cluster.Ring.Epoch, backup.Ring.Epoch);
         Assert.Empty(backup.Away);
     }
 
     [Fact]
-    public async Task A_node_that_stays_with_an_old_ring_is_left_out()
+    public async Task A_node_that_stays_with_an_old_ring_is_copied_and_the_backup_has_the_newest_ring()
     {
         using var cluster = new DiskCluster(2);
         cluster.Nodes[1].StaleRing = cluster.Ring;
         cluster.NextEpoch();
-        Assert.Equal("It does not have ring 1.2.", (await cluster.Backup()).Away[cluster.Nodes[1].Id]);
-        Assert.Single(cluster.Folder.Read().Copies);
+        var backup = (await cluster.Backup()).Manifest;
+        Assert.Equal(cluster.Ring.Epoch, backup.Ring.Epoch);
+        Assert.Empty(backup.Away);
     }
 
     [Fact]
@@ -210,8 +213,9 @@ public sealed class BackupRunSpec
         (cluster.BeforeRead, cluster.Nodes[0].IsAway) = (null, false);
         var progress = (Done: 0L, All: 0L);
         var result = await cluster.Backup(slow with { Progress = (done, all) => progress = (done, all) });
-        Assert.Equal((result.CopiedBytes + 8_000, result.CopiedBytes + 8_000), progress);
-        Assert.Equal(result.CopiedBytes / 10_000.0, result.Took.TotalSeconds, tolerance: 0.1);
+        var checkpointBytes = result.CopiedBytes - Assert.Single(result.Manifest.Copies).Log!.Chunks.Sum(chunk => chunk.Bytes);
+        Assert.Equal((checkpointBytes + 8_000, checkpointBytes + 8_000), progress);
+        Assert.Equal(checkpointBytes / 10_000.0, result.Took.TotalSeconds, tolerance: 0.1);
         Assert.Equal([Large], cluster.Values("k"));
     }
 

@@ -26,11 +26,6 @@ public sealed class CutReplaySpec : IAsyncLifetime, IDisposable
 
     public CutReplaySpec()
     {
-        foreach (var node in _cluster.Nodes)
-        {
-            node.Data.Marks.UseClock(_cluster.Time.GetUtcNow);
-            node.Data.Marks.Begin();
-        }
         Decide(_cluster.Ring.Next(), _cluster.Nodes);
         var source = new LocalSource(
             () => [.. _cluster.Nodes.Where(node => !node.IsAway).Select(node => node.Id)],

@@ -1,10 +1,12 @@
 using System.Collections.Concurrent;
 using System.Text;
+using KvStore.Cli.Restoring;
 using KvStore.Core.Hints;
 using KvStore.Core.Identity;
 using KvStore.Core.Placement;
 using KvStore.Core.Replication;
 using KvStore.Data;
+using KvStore.Data.Archives;
 using KvStore.Data.Backups;
 using KvStore.Storage;
 using KvStore.Storage.Vfs;
@@ -16,7 +18,7 @@ namespace KvStore.Cli.Backups;
 /// A cluster of nodes that consist only of disks and checkpoints. A test moves the data itself, when it chooses. The backups are
 /// in memory.
 /// </summary>
-internal sealed class DiskCluster : IBackupSource, IDisposable
+internal sealed class DiskCluster : ILogSource, IDisposable
 {
     public const string FolderPath = "/safe/backups";
 
@@ -48,7 +50,8 @@ internal sealed class DiskCluster : IBackupSource, IDisposable
     /// <summary>The nodes' clock.</summary>
     public FakeTimeProvider Time { get; } = new();
 
-    public Action<Node, bool>? BeforeTake { get; set; }
+    /// <summary>Called before a node takes a checkpoint, reports its position or seals its log.</summary>
+    public Action<Node>? BeforeCutStep { get; set; }
 
     public Action<Node, long>? BeforeRead { get; set; }
 
@@ -65,7 +68,7 @@ internal sealed class DiskCluster : IBackupSource, IDisposable
 
     public BackupVerification Verify() => BackupVerification.Run(Folder, Folder.Names());
 
-    /// <summary>Returns the values of a key in the copies of a backup.</summary>
+    /// <summary>Returns the values of a key in the checkpoints of a backup.</summary>
     public string[] Values(string key, string? backup = null) =>
     [
         .. Folder.Read(backup).Copies.Select(copy =>
@@ -74,6 +77,20 @@ internal sealed class DiskCluster : IBackupSource, IDisposable
             return store.Get(DataKeys.State(Partition, NameOf(key)));
         }).OfType<byte[]>().Select(bytes => Encoding.UTF8.GetString(bytes)),
     ];
+
+    /// <summary>Returns the values of a key in the newest backup, after its logs are replayed to the cut.</summary>
+    public async Task<string[]> ValuesAtCut(string key)
+    {
+        var scratch = new ReplayOptions(new MemoryFileSystem(), "/scratch") { MaxMemtableBytes = 64 << 10 };
+        using var saved = await CutReplay.Run(Folder, ChosenCut.Of(Folder.Read()), scratch, CancellationToken.None);
+        List<string> values = [];
+        foreach (var copy in saved.Manifest.Copies)
+        {
+            using var store = saved.Open(copy);
+            if (store.Get(DataKeys.State(Partition, NameOf(key))) is { } bytes) values.Add(Encoding.UTF8.GetString(bytes));
+        }
+        return [.. values];
+    }
 
     public void Put(string key, string value)
     {
@@ -88,11 +105,28 @@ internal sealed class DiskCluster : IBackupSource, IDisposable
     public Task<IReadOnlyList<BucketCount>> Counts(NodeId asked, CancellationToken cancelled) =>
         Task.FromResult<IReadOnlyList<BucketCount>>([]);
 
-    public Task<Checkpoint?> Take(NodeId node, bool forHints, CancellationToken cancelled)
+    public Task<Checkpoint> TakeBase(NodeId node, string reader, LogUse use, CancellationToken cancelled) =>
+        Task.FromResult(ReachForCut(node).Take(reader, onlyForHints: false, use)!);
+
+    public Task<CutMark> Position(NodeId node, CancellationToken cancelled) => Task.FromResult(ReachForCut(node).Log.Position());
+
+    public Task<LogSeal> Seal(NodeId node, long stamp, CancellationToken cancelled) =>
+        Task.FromResult(ReachForCut(node).Log.Seal(stamp));
+
+    public Task<LogPiece?> ReadLog(
+        NodeId node, string reader, ulong after, long imageOffset, ulong through, CancellationToken cancelled) =>
+        Task.FromResult(Reach(node).Checkpoints.Log.Read(reader, after, through, LogCopier.ChunkBytes, imageOffset));
+
+    public Task DropReader(NodeId node, string reader, CancellationToken cancelled)
     {
-        BeforeTake?.Invoke(Reach(node), forHints);
-        return Task.FromResult(Reach(node).Checkpoints.Take($"{forHints}", forHints));
+        Reach(node).Checkpoints.Log.Drop(reader);
+        return Task.CompletedTask;
     }
+
+    public Task Release(NodeId node, string reader, ulong through, RestorableInterval? restorable, CancellationToken cancelled) =>
+        throw new NotSupportedException("Only a follower releases a log.");
+
+    public Task DropCheckpoints() => throw new NotSupportedException("Only a follower drops its checkpoints.");
 
     public Task<string> ChecksumOf(Checkpoint checkpoint, string file, CancellationToken cancelled)
     {
@@ -118,6 +152,13 @@ internal sealed class DiskCluster : IBackupSource, IDisposable
 
     private string PathOf(Checkpoint checkpoint, string file) => Reach(checkpoint.Node).Checkpoints.PathOf(checkpoint.Id, file)!;
 
+    private NodeCheckpoints ReachForCut(NodeId id)
+    {
+        var node = Reach(id);
+        BeforeCutStep?.Invoke(node);
+        return node.Checkpoints;
+    }
+
     private Node Reach(NodeId id) =>
         Array.Find(Nodes, node => node.Id == id && !node.IsAway) ?? throw new NodeUnavailableException("It is switched off.");
 
@@ -137,6 +178,8 @@ internal sealed class DiskCluster : IBackupSource, IDisposable
         {
             (Id, Path, Data) = (id, path, DataSet.Open(path, Small, id, id, 1));
             Data.Join(cluster.Ring.Cluster, cluster.Ring.PartitionsOf(id, 3).Select(partition => (partition, ReplicaMeta.New)));
+            Data.Marks.UseClock(cluster.Time.GetUtcNow);
+            Data.Marks.Begin();
             Checkpoints = new NodeCheckpoints(Data, path, () => StaleRing ?? cluster.Ring, cluster.Time);
         }
 
@@ -164,7 +207,10 @@ internal sealed class DiskCluster : IBackupSource, IDisposable
         public void HandOver(Node primary, string key)
         {
             var state = DataKeys.State(Partition, NameOf(key));
+            // The delivery and its acknowledgment carry their senders' stamps.
+            primary.Data.Marks.Adopt(Data.Marks.Stamp());
             primary.Data.Store.Put(state, Data.Store.Get(state));
+            Data.Marks.Adopt(primary.Data.Marks.Stamp());
             Data.Store.Write(new WriteBatch().Delete(state).Delete(HintFor(primary, key)));
         }
 

@@ -11,9 +11,7 @@ internal static class ClusterVersion
     /// <summary>The version of the first release. It is also assumed for a ring, node or client that reports none.</summary>
     public const int First = 1;
 
-    /// <summary>
-    /// Release 0.5.0. Every message and stored format that release 0.4.0 cannot read requires this cluster version.
-    /// </summary>
+    /// <summary>Release 0.5.0.</summary>
     public const int V6 = 6;
 
     /// <summary>

@@ -7,7 +7,7 @@ namespace KvStore.Listeners.Resp.Commands;
 
 /// <summary>
 /// Maps <c>maxmemory</c> and <c>maxmemory-policy</c> onto the size limit of the selected bucket. Changing them needs a setting:
-/// earlier releases refused it, so a program that ignores the error would begin to lose keys after an upgrade.
+/// otherwise a program that sets them at startup, as for a cache, would make the bucket evict keys.
 /// </summary>
 internal static class MaxMemory
 {
