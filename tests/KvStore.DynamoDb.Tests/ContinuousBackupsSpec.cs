@@ -65,7 +65,7 @@ public sealed class ContinuousBackupsSpec(PortNode node) : IAsyncLifetime
     {
         var refusal = await Send(HttpMethod.Post, $"/v1/checkpoints?{query}", HttpStatusCode.Conflict);
 
-        Assert.Contains("this kv supports 5 at most. No checkpoint was taken. Update kv", refusal, StringComparison.Ordinal);
+        Assert.Contains("this kv does not support. No checkpoint was taken. Update kv", refusal, StringComparison.Ordinal);
         Assert.Empty(await Backups("/v1/status"));
     }
 

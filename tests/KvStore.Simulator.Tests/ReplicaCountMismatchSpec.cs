@@ -27,8 +27,9 @@ public sealed class ReplicaCountMismatchSpec
         Assert.Equal(3 * 64, owned.Sum());
     }
 
+    /// <summary>A member whose count is edited does not start, which <see cref="DifferentSettingsSpec"/> checks.</summary>
     [Fact]
-    public void A_node_that_is_started_again_with_fewer_copies_stays_a_primary()
+    public void A_node_that_has_joined_with_fewer_copies_stays_a_primary_after_a_restart()
     {
         using var world = new World(SimulationOptions.Draw(1, "other numbers"));
         var cluster = new SimulatedCluster(world, nodes: 3);
@@ -37,11 +38,13 @@ public sealed class ReplicaCountMismatchSpec
         {
             await cluster.StartAll();
             await world.Delay(TimeSpan.FromSeconds(5));
-            await cluster.Stop(1);
-            cluster.Set(1, TwoCopies);
-            await cluster.Start(1);
-            owned = cluster.Node(1)!.PartitionCount;
+            var joiner = cluster.Add(TwoCopies);
+            await cluster.CommitStaged(0, ring => ring.Members.Length == 4);
+            await cluster.Settled();
+            await cluster.Stop(joiner);
+            await cluster.Start(joiner);
+            owned = cluster.Node(joiner)!.PartitionCount;
         });
-        Assert.Equal(64, owned);
+        Assert.Equal(3 * 64 / 4, owned);
     }
 }

@@ -88,7 +88,7 @@ internal sealed class NodeCheckpoints : IDisposable
         var current = _ring().Level;
         if (highest >= current) return;
         throw new BackupException(
-            $"The cluster version is {current}, and this kv supports {highest} at most. No checkpoint was taken. "
+            $"The cluster version is {current}, which this kv does not support. No checkpoint was taken. "
             + "Update kv to the nodes' release, and run the same command again.");
     }
 
