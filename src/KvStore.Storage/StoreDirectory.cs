@@ -1,3 +1,4 @@
+using KvStore.Storage.Format;
 using KvStore.Storage.Vfs;
 
 namespace KvStore.Storage;
@@ -25,6 +26,9 @@ internal static class StoreDirectory
             StorePaths.SyncParent(files, directory);
         }
 
+        // Locking would leave a file in a directory that was named by mistake.
+        if (!options.CreateIfMissing && !files.List(directory).Any(name => FileNames.TryParse(name, out _, out _)))
+            throw new StoreMissingException(directory);
         if (files is RealFileSystem && Interlocked.Exchange(ref _tested, 1) == 0)
             DurabilitySelfTest.Run(directory);
         return directory;

@@ -18,7 +18,7 @@ namespace KvStore.Upgrade;
 internal static class ClusterConversion
 {
     /// <param name="nodes">The nodes of one cluster.</param>
-    /// <param name="acceptsRisk">Whether members may be missing.</param>
+    /// <param name="acceptsRisk">Whether members may be missing, or follow those that were converted without them.</param>
     /// <param name="now">The current time.</param>
     /// <exception cref="DataSetException">The conversion was refused, or has failed.</exception>
     public static void Run(IReadOnlyList<StoppedNode> nodes, bool acceptsRisk, DateTimeOffset now)
@@ -49,11 +49,14 @@ internal static class ClusterConversion
                 + "Run kv upgrade DIR... with the directory of every member. If one is lost permanently, add --accept-risk: "
                 + "writes that only the missing members have are then lost.");
 
+        LateDirectories.Check(nodes, newest, acceptsRisk);
+
         var converted = OldRings.AfterConversion(newest);
         var members = nodes.FindAll(node => converted.Contains(node.Id));
         foreach (var node in nodes) node.BeginConversion();
         new SloppyConversion(members, converted).Run(keepsDecisions: missing.Count > 0);
         new RegisterConversion(members, newest, converted, now).Run();
+        foreach (var node in nodes) node.MarkImported();
         foreach (var node in nodes) node.EndConversion(converted);
     }
 

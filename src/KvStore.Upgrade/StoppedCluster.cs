@@ -69,7 +69,7 @@ internal sealed class StoppedCluster : IDisposable
         }
         catch (StoreLockedException)
         {
-            throw Refusal("is in use by another process", "Stop all nodes first.");
+            throw Refusal("is in use by another process", "Stop all nodes first, and give each directory only once.");
         }
         catch (DiskFullException)
         {

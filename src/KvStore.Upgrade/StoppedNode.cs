@@ -38,6 +38,11 @@ internal sealed class StoppedNode
     /// <summary>The ring before the conversion; null if the node has never learned one.</summary>
     public Ring? Ring { get; }
 
+    /// <summary>Whether an interrupted conversion had imported the registers of all its directories.</summary>
+    public bool HasImported => Store.Get(ImportedMark) is not null;
+
+    private static byte[] ImportedMark => [.. WorkArea, 0xFF];
+
     private bool IsConverting { get; }
 
     /// <summary>Returns null if the engine has no identity that this release can read.</summary>
@@ -77,6 +82,8 @@ internal sealed class StoppedNode
         marked[0] = IdentityRecord.ConvertingFormat;
         Write(new WriteBatch().Put(DataKeys.Identity, marked));
     }
+
+    public void MarkImported() => Write(new WriteBatch().Put(ImportedMark, []));
 
     /// <summary>Stores the cluster's ring, deletes the old records and removes the mark, atomically.</summary>
     public void EndConversion(Ring converted)

@@ -145,8 +145,31 @@ public sealed class ConversionSpec
 
         // The member that was left out can follow.
         Assert.Throws<DataSetException>(() => Start(directories, "/3"));
-        directories.Convert();
+        AssertRefused(directories, "/1 is converted, but /3 is not");
+        directories.Convert(acceptsRisk: true);
         Assert.True(RingOf(directories, "/3").IsSameAs(RingOf(directories, "/1")));
+    }
+
+    [Theory]
+    [InlineData(false, false)]
+    [InlineData(true, false)]
+    [InlineData(true, true)]
+    public void One_converted_copy_among_the_originals_does_not_cost_their_strong_keys(bool acceptsRisk, bool wasInterrupted)
+    {
+        var copies = DirectoriesOf("0.2.0");
+        copies.Convert();
+        var directories = DirectoriesOf("0.2.0");
+        CopyDirectory(copies, "/1", directories, "/copy");
+        using (var originals = directories.Open())
+        {
+            foreach (var node in originals.Nodes.Where(_ => wasInterrupted)) node.BeginConversion();
+        }
+        var before = LastWrites(directories);
+
+        var refusal = Assert.Throws<DataSetException>(() => directories.Convert(acceptsRisk, "/copy", "/2", "/3"));
+
+        Assert.Contains("/copy is converted, but /2 and /3 are not", refusal.Message, StringComparison.Ordinal);
+        Assert.Equal(before, LastWrites(directories));
     }
 
     [Fact]
@@ -158,6 +181,7 @@ public sealed class ConversionSpec
         CopyDirectory(StoredDirectories.Of(StoredCluster.Sloppy), "/1", directories, "/other");
         AssertRefused(directories, "/absent is not a directory", "/1", "/2", "/3", "/absent");
         AssertRefused(directories, "/empty has no node's data", "/1", "/2", "/3", "/empty");
+        Assert.Empty(directories.Files.List("/empty"));
         AssertRefused(directories, "/3 and /twin hold the data of the same node", "/1", "/2", "/3", "/twin");
         AssertRefused(directories, "Convert one cluster at a time", "/1", "/2", "/3", "/other");
 

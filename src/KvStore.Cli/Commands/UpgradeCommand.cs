@@ -33,8 +33,8 @@ internal static class UpgradeCommand
         };
         var risk = new Option<bool>("--accept-risk")
         {
-            Description = "convert although members are missing. With --check, only warn of damaged data, "
-                + "and of buckets that fail while a node is stopped",
+            Description = "convert although members are missing, or were left out earlier. With --check, only warn of "
+                + "damaged data, and of buckets that fail while a node is stopped",
         };
         var alone = new Option<bool>("--this-node")
         {
