@@ -61,9 +61,14 @@ internal static class KnownSettings
         const int farthest = 4;
         var nearest = All.MinBy(known => EditDistance.Between(known, path))!;
         if (EditDistance.Between(nearest, path) <= farthest) return $". Use {nearest}";
-        var last = path[path.LastIndexOf('.')..];
-        return All.FirstOrDefault(known => known.EndsWith(last, StringComparison.Ordinal)) is { } elsewhere
-            ? $". Use {elsewhere}"
-            : ". hocon/reference.conf has all settings";
+
+        // The setting may be in another section. An ending that several settings have, such as .port, would name a wrong one.
+        for (var dot = path.IndexOf('.', StringComparison.Ordinal); dot >= 0; dot = path.IndexOf('.', dot + 1))
+        {
+            var ending = path[dot..];
+            var alike = All.Where(known => known.EndsWith(ending, StringComparison.Ordinal)).ToList();
+            if (alike.Count == 1) return $". Use {alike[0]}";
+        }
+        return ". hocon/reference.conf has all settings";
     }
 }
