@@ -40,6 +40,18 @@ public sealed class JsonOutputSpec
         Assert.Contains(words, errors, StringComparison.Ordinal);
     }
 
+    [Theory]
+    [InlineData("upgrade")]
+    [InlineData("dump")]
+    [InlineData("status", "--data")]
+    public async Task An_empty_path_is_a_usage_error(params string[] arguments)
+    {
+        var (code, _, errors) = await Kv([.. arguments, ""]);
+
+        Assert.Equal(ExitCode.Usage, code);
+        Assert.StartsWith("kv: a path is empty", errors, StringComparison.Ordinal);
+    }
+
     [Fact]
     public async Task Without_the_JSON_flag_a_failure_prints_nothing_on_standard_output()
     {

@@ -27,6 +27,8 @@ public sealed class RingNamesSpec
         Assert.Empty(RingSubcommands.LostAndNotReplaced(Ring(isReachable: true, replaces: ""), id => id[..4]));
         Assert.Empty(
             RingSubcommands.LostAndNotReplaced(Ring(isReachable: false, replaces: "", $"remove {Lost[..8]}"), id => id[..4]));
+        var replacement = $"replace {Lost[..8]} by 0123abcd (127.0.0.1:4058)";
+        Assert.Empty(RingSubcommands.LostAndNotReplaced(Ring(isReachable: false, replaces: "", replacement), id => id[..4]));
         Assert.Empty(RingSubcommands.LostAndNotReplaced(Ring(isReachable: false, replaces: Lost), id => id[..4]));
     }
 

@@ -64,7 +64,7 @@ internal static class RingSubcommands
         from joiningNode in ring.Items("newcomers").Where(node => node.Text("replaces").Length == 0).Take(1)
         from member in ring.Items("members").Where(member => member.Text("reachable") == "no")
         let id = member.Text("node_id")
-        where !ring.Items("staged").Any(change => change.ToString().EndsWith($" {id[..8]}", StringComparison.Ordinal))
+        where !ring.Items("staged").Any(change => change.ToString().Split(' ').Contains(id[..8]))
         let lost = nameOf(id)
         select $"node {lost} does not answer and stays a member; "
             + $"kv replace {lost} --by {nameOf(joiningNode.Text("node_id"))} replaces it with the new node";

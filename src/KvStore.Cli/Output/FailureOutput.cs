@@ -32,6 +32,9 @@ internal sealed class FailureOutput(bool wantsJson)
         OperationCanceledException => new CliException(
             ExitCode.Unknown,
             "stopped before the reply. The request may or may not have been applied. Check before you try again."),
+        // Commands resolve their paths before they change anything.
+        ArgumentException { ParamName: "path" } => new CliException(
+            ExitCode.Usage, "a path is empty; nothing was done. Check that the shell variables in the command are set."),
         UnauthorizedAccessException or IOException => new CliException(
             ExitCode.Unknown,
             $"a file could not be read or written: {problem.Message.TrimEnd('.')}. The command may have been partly applied. "
