@@ -24,6 +24,9 @@ internal sealed class BackupSurvey(MergedBackup backup, RestoreSelection selecti
     /// <summary>The number of keys that have a value, and of the items of tables.</summary>
     public long Keys => _sizes.Values.Sum(size => size.Keys);
 
+    /// <summary>The number of <see cref="Keys"/> of which the backup has only a part.</summary>
+    public int Unfinished => _unfinished.Count;
+
     /// <inheritdoc cref="MergedBackup.Expired"/>
     public long Expired { get; private set; }
 

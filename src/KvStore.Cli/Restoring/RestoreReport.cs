@@ -71,12 +71,14 @@ internal sealed class RestoreReport(
     public void Done(Dictionary<BucketName, OutcomeCounts> outcomes, TimeSpan took)
     {
         var all = Sum(outcomes);
-        var expired = survey.Keys > all.All ? $", {survey.Keys - all.All} expired meanwhile" : "";
+        var gone = survey.Keys - survey.Unfinished - all.All;
+        var expired = gone > 0 ? $", {gone} expired meanwhile" : "";
+        var unfinished = survey.Unfinished > 0 ? $", {survey.Unfinished} incomplete in the backup" : "";
         var withAccounts = accounts.IsDone ? ". The accounts and revoked certificates are restored" : "";
         End(
             "done", outcomes,
             $"done in {took.TotalSeconds:0.0} s: {all.Restored} restored, {all.Replaced} replaced, {all.Kept} kept{expired}"
-            + withAccounts);
+            + unfinished + withAccounts);
     }
 
     private static OutcomeCounts Sum(Dictionary<BucketName, OutcomeCounts> outcomes) =>

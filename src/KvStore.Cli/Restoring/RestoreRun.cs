@@ -99,7 +99,8 @@ internal sealed class RestoreRun(SavedCluster saved, TargetCluster target, Resto
         var outcomes = await WriteOrExplain(plan, parts, backup, survey);
         var exitCode = await accounts.Run();
         report.Done(outcomes, Stopwatch.GetElapsedTime(began));
-        return ReportUnfinishedTables(survey.Tables) ? ExitCode.Unknown : exitCode;
+        var isIncomplete = ReportUnfinishedTables(survey.Tables) || survey.Unfinished > 0;
+        return isIncomplete ? ExitCode.Unknown : exitCode;
     }
 
     private static bool ReportUnfinishedTables(SavedTables tables)

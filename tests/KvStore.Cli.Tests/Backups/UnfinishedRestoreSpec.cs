@@ -89,10 +89,11 @@ public sealed class UnfinishedRestoreSpec
         await node.Kv($"backup {node.PathOf("backups")}");
         node.Ask("default", "DEL tags");
 
-        var restore = await node.Kv($"restore {node.PathOf("backups")} --key tags --yes");
+        var restore = await node.Kv($"restore {node.PathOf("backups")} --key tags --yes", ExitCode.Unknown);
 
         Assert.StartsWith("-TRYAGAIN", node.Ask("default", "SCARD tags"), StringComparison.Ordinal);
         Assert.Contains("only a part of the key", restore, StringComparison.Ordinal);
+        Assert.Contains("0 kept, 1 incomplete in the backup", restore, StringComparison.Ordinal);
         Assert.Contains("being restored or imported", export, StringComparison.Ordinal);
         Assert.False(File.Exists(node.PathOf("tags.jsonl")));
     }
