@@ -16,16 +16,27 @@ internal sealed record KeyTransfer(
     ReadOnlyMemory<byte> Source, ReadOnlyMemory<byte> Destination, int? Database, bool IsMove, bool Replaces)
 {
     /// <summary>
-    /// <c>KV.CONTENT key [SIBLINGS]</c>: replies with the change of a <see cref="PatchKey"/> that recreates it, or nil.
+    /// <c>KV.CONTENT key [SIBLINGS | SINGLE]</c>: replies with the change of a <see cref="PatchKey"/> that recreates it, or nil.
     /// </summary>
     private const string Content = "KV.CONTENT";
 
+    /// <summary>The argument that refuses a key with siblings.</summary>
+    private static readonly ReadOnlyMemory<byte> Single = "SINGLE"u8.ToArray();
+
+    private static readonly Reply.Error LosesSiblings = new(
+        "ERR",
+        "the key has siblings, and the destination database keeps only one value; nothing was changed. Resolve them first, "
+        + "or use COPY and DEL to keep only the latest.");
+
     internal static readonly CommandTableEntry Reader = new CommandGroup("", type: null).OnKey(
         Content, -2, CommandFlags.Reads | CommandFlags.NeedsMembers | CommandFlags.Internal, "",
-        arguments => (current, at) => Read(arguments.Count > 1 ? current : current with { Earlier = null }, at));
+        arguments => (current, at) => Read(current, option: arguments.Count > 1 ? arguments[1] : default, at));
 
     /// <summary>Whether the earlier siblings of a string are transferred too. Needs cluster version 7.</summary>
     public bool CarriesSiblings { get; init; }
+
+    /// <summary>Whether the destination's policy stores siblings.</summary>
+    public bool DestinationKeepsSiblings { get; init; }
 
     /// <summary>The equivalent command if both databases are the same. For MOVE, it has the same error.</summary>
     public Invocation WithinDatabase =>
@@ -39,7 +50,10 @@ internal sealed record KeyTransfer(
     /// <summary>Reserves the destination, and replies whether it exists.</summary>
     public Invocation CheckPart => Transaction.Of([], [new("EXISTS", [Destination])]);
 
-    private Invocation ReadContent => new(Content, CarriesSiblings ? [Source, FetchKey.Siblings] : [Source]);
+    private Invocation ReadContent => new(Content, CarriesSiblings ? [Source, SiblingsOption] : [Source]);
+
+    /// <summary>A copy may leave siblings behind, but a move would delete them.</summary>
+    private ReadOnlyMemory<byte> SiblingsOption => IsMove && !DestinationKeepsSiblings ? Single : FetchKey.Siblings;
 
     /// <summary>Returns null if the arguments of the MOVE or COPY are invalid.</summary>
     public static KeyTransfer? Of(Invocation invocation) =>
@@ -74,9 +88,11 @@ internal sealed record KeyTransfer(
     private static ReadOnlyMemory<byte> ChangeTo(KeyValue value) =>
         PatchKey.Of(key: default, KeyValue.Nothing, value with { History = ValueHistory.Replaced }).Arguments[1];
 
-    private static Decision Read(KeyValue current, CommandContext at)
+    private static Decision Read(KeyValue current, ReadOnlyMemory<byte> option, CommandContext at)
     {
         if (!current.Exists) return Decision.Only(Reply.None);
+        if (option.IsEmpty) current = current with { Earlier = null };
+        if (current.Earlier is not null && option.Span.SequenceEqual(Single.Span)) return Decision.Only(LosesSiblings);
         var bytes = current.Members?.Bytes ?? (current.Bytes.Length + (current.Earlier?.Bytes ?? 0));
         if (bytes > CommandLimits.MaxAtomicBytes) return Decision.Only(MemberBuffer.TooMany);
         at.Work?.OnMemberRead(bytes);

@@ -39,7 +39,12 @@ internal sealed class TransferCommands(KeyAccess keys)
         if (!keys.Find(request, transfer.Source).TryGet(out var source, out var problem)
             || !keys.Find(request with { Bucket = bucket }, transfer.Destination).TryGet(out var destination, out problem))
             return RespArguments.Error(problem);
-        transfer = transfer with { CarriesSiblings = Version7.MovesSiblings(keys.Spaces.Ring.Level) };
+        var ring = keys.Spaces.Ring;
+        transfer = transfer with
+        {
+            CarriesSiblings = Version7.MovesSiblings(ring.Level),
+            DestinationKeepsSiblings = ring.Buckets.Find(bucket)?.Policy == BucketPolicy.Siblings,
+        };
         return Replies.Of(await new KeyMover(keys.Spaces.Gateway).Run(transfer, source.Key, destination.Key));
     }
 }

@@ -1,4 +1,6 @@
 using System.Text.RegularExpressions;
+using KvStore.Core.Buckets;
+using KvStore.Core.Coordination;
 using KvStore.Core.Identity;
 using KvStore.Wire;
 
@@ -56,6 +58,23 @@ public sealed partial class MovedSiblingsSpec(RespNode node) : IClassFixture<Res
 
         Assert.Equal("$6 v-milk", Ask($"SELECT 1; GET {key}"));
         Assert.Equal("v-eggs v-milk v-tea", SiblingsOf(key));
+    }
+
+    [Theory]
+    [InlineData(2, BucketPolicy.LastWriterWins)]
+    [InlineData(3, BucketPolicy.Strong)]
+    public async Task A_move_to_a_database_without_siblings_is_refused_until_they_are_resolved(int database, BucketPolicy policy)
+    {
+        await node.ChangeBuckets(
+            new BucketChange.Create(Databases.NameOf(database), policy, Quorum.OfMajorities(1, sloppy: false)));
+        var key = $"conflict{database}";
+        PutSiblings(key);
+
+        Assert.StartsWith("-ERR the key has siblings", _redis.Ask("MOVE", key, $"{database}"), StringComparison.Ordinal);
+
+        Assert.Equal("v-eggs v-milk v-tea", SiblingsOf(key));
+        Assert.Equal(":1", Ask($"COPY {key} latest DB {database}"));
+        Assert.Equal(":1", Ask($"SET {key} v-all; MOVE {key} {database}"));
     }
 
     [Theory]
