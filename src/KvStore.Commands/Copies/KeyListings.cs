@@ -5,7 +5,7 @@ namespace KvStore.Commands.Copies;
 /// <summary>
 /// The listings that the scripts of one command have needed. A script cannot list keys itself, so it continues as if there were
 /// none. Its caller makes the <see cref="Wanted"/> listings, and evaluates it again. One owner; not thread-safe.
-/// <para>Invariant: a range never changes, so each evaluation gets further than the previous one.</para>
+/// <para>Invariant: a range does not change during an attempt, so each evaluation gets further than the previous one.</para>
 /// </summary>
 internal sealed class KeyListings(Func<ReadOnlyMemory<byte>, ScanPosition> positionOf)
 {
@@ -93,6 +93,16 @@ internal sealed class KeyListings(Func<ReadOnlyMemory<byte>, ScanPosition> posit
 
     public bool HasSameKeysAs(KeyListings repeated) => _ranges.Count == repeated._ranges.Count
         && _ranges.Zip(repeated._ranges).All(static pair => pair.First.HasSameKeysAs(pair.Second));
+
+    /// <param name="repeated">A finished <see cref="Repeated"/>.</param>
+    public void RemoveKeysMissingIn(KeyListings repeated)
+    {
+        foreach (var later in repeated._ranges)
+        {
+            var index = _ranges.FindIndex(range => range.Request == later.Request);
+            _ranges[index] = _ranges[index].WithoutKeysMissingIn(later);
+        }
+    }
 
     private void Want(ListingRequest request)
     {

@@ -32,7 +32,7 @@ internal sealed class ListingIsolation(Func<ReadOnlyMemory<byte>, ScanPosition> 
     private HashSet<ReadOnlyMemory<byte>> _heldEarly = [];
     private TimeSpan _slowestPage, _unlockedTime;
     private int _lockedAttempts, _lateAttempts, _interruptions;
-    private bool _keepsListings, _usesAllListedKeys;
+    private bool _keepsListings, _usesAllListedKeys, _isConfirmed;
 
     public KeyListings Listings { get; private set; } = new(positionOf);
 
@@ -52,6 +52,10 @@ internal sealed class ListingIsolation(Func<ReadOnlyMemory<byte>, ScanPosition> 
     /// <summary>The time after which a page probably waits for a transaction that waits for one of the script's keys.</summary>
     public TimeSpan Patience => (2 * _slowestPage) + ((1 + _interruptions) * PatienceStep);
 
+    /// <summary>No mark shows that a listed key has been deleted, unless the script has used it.</summary>
+    private ListingVerdict VerdictWithoutReservations =>
+        _usesAllListedKeys || _isConfirmed ? ListingVerdict.Commit : ListingVerdict.Confirm;
+
     /// <summary>
     /// Returns the key that serves as a bucket's listing lock. It is only reserved, and never written. It is in the highest
     /// partition, so a script that waits for it holds no key that its holder may need.
@@ -65,8 +69,9 @@ internal sealed class ListingIsolation(Func<ReadOnlyMemory<byte>, ScanPosition> 
         if (!HasListed) return;
         _lockedAttempts++;
         // Clearing a busy cache must not fail. The marks of its keys protect such a script from all but new keys.
-        _keepsListings = UsesOnlyListedKeys && (_interruptions > 0 || _lockedAttempts >= UntimedAttempts);
+        _keepsListings = UsesOnlyListedKeys && (_isConfirmed || _interruptions > 0 || _lockedAttempts >= UntimedAttempts);
         if (_keepsListings) return;
+        _isConfirmed = false;
         _listedBefore.UnionWith(Listings.Shown);
         Listings = new KeyListings(positionOf);
     }
@@ -100,6 +105,16 @@ internal sealed class ListingIsolation(Func<ReadOnlyMemory<byte>, ScanPosition> 
     /// <summary>Called when an attempt has released its keys before its listing was complete.</summary>
     public void OnInterrupted() => _interruptions++;
 
+    /// <summary>
+    /// Keeps the keys that a later listing has found too, for the next attempt. They existed together between the two listings,
+    /// whereas one listing can find both the old and the new name of a key.
+    /// </summary>
+    public void Confirm(KeyListings repeated)
+    {
+        Listings.RemoveKeysMissingIn(repeated);
+        _isConfirmed = true;
+    }
+
     /// <summary>Judges a finished evaluation.</summary>
     /// <param name="used">The keys that it has used.</param>
     /// <param name="writes">Whether it has changed any.</param>
@@ -110,7 +125,7 @@ internal sealed class ListingIsolation(Func<ReadOnlyMemory<byte>, ScanPosition> 
         var unlisted = used.Where(key => !Listings.Shown.Contains(key)).ToList();
         _usesAllListedKeys = Listings.Shown.All(copies.Contains);
         UsesOnlyListedKeys = unlisted.Count == 0 && (_usesAllListedKeys || !writes);
-        if (_keepsListings) return UsesOnlyListedKeys ? ListingVerdict.Commit : ListingVerdict.Retry;
+        if (_keepsListings) return UsesOnlyListedKeys ? VerdictWithoutReservations : ListingVerdict.Retry;
         if (TakesLock)
         {
             // Another transaction may have used such a key after the listing, and have created a key that is missing in it.
@@ -121,7 +136,7 @@ internal sealed class ListingIsolation(Func<ReadOnlyMemory<byte>, ScanPosition> 
 
         // A second listing would keep a cache's keys reserved for seconds.
         var isLarge = _unlockedTime >= RenewAfter || copies.Count > BatchLimits.MaxKeys;
-        if (UsesOnlyListedKeys && isLarge) return ListingVerdict.Commit;
+        if (UsesOnlyListedKeys && isLarge) return VerdictWithoutReservations;
         return writes ? ListingVerdict.Retry : ListingVerdict.CommitIfUnchanged;
     }
 
@@ -135,6 +150,9 @@ internal enum ListingVerdict
 
     /// <summary>It has only read, and needs no lock if the lock is free and a second listing finds the same keys.</summary>
     CommitIfUnchanged,
+
+    /// <summary>It has only read, and starts again after <see cref="ListingIsolation.Confirm"/>.</summary>
+    Confirm,
 
     Retry,
 }

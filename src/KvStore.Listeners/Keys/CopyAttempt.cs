@@ -161,11 +161,22 @@ internal sealed class CopyAttempt(
     private async Task<bool> MayCommit(CopyEvaluation evaluation, CopyStep.Commit commit)
     {
         var verdict = isolation.Judge(evaluation.Used, writes: commit.Writes.Count > 0, copies);
+        if (verdict == ListingVerdict.Confirm) await ConfirmListings();
         if (verdict != ListingVerdict.CommitIfUnchanged) return verdict == ListingVerdict.Commit;
         // The lock's holder may already be ordered before a listed key, although its own new keys are not prepared yet.
         if (RepliesOf(await _transaction.Read(Encode([CopyPart.Holding([ListingLock()])]))) is null) return false;
         var repeated = isolation.Listings.Repeated();
         return await List(repeated) && isolation.Listings.HasSameKeysAs(repeated);
+    }
+
+    /// <summary>Ends the attempt. The listing could otherwise wait for a transaction that waits for one of its keys.</summary>
+    private async Task ConfirmListings()
+    {
+        _transaction.Abort();
+        HasListed = true;
+        var repeated = isolation.Listings.Repeated();
+        Problem = await new ScriptLister(listing, calls[0], repeated, gateway.Time).ListWanted();
+        isolation.Confirm(repeated);
     }
 
     /// <summary>Fetches what is missing, unless a limit is exceeded. Returns false if the attempt has failed.</summary>

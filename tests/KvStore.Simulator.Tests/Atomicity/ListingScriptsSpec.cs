@@ -95,6 +95,29 @@ public sealed class ListingScriptsSpec
     [Trait("Run", "Release")]
     [InlineData(RedisCluster.Default)]
     [InlineData(RedisCluster.Strong)]
+    public void A_slow_listing_does_not_show_both_names_of_a_renamed_key(string bucket) => Run(async (world, cluster) =>
+    {
+        var names = Enumerable.Range(0, 200).Select(number => $"k{number}").OrderBy(name => PartitionOf(cluster, name)).ToList();
+        await cluster.Ask(bucket, $"MSET {names[0]} 1 kept 1");
+        var client = await cluster.Connect(bucket: bucket);
+        await cluster.Ask(bucket, "KEYS *");
+        world.Network.ExtraDelay = Second / 20;
+        var duration = await world.Time(cluster.Ask(bucket, "KEYS *"));
+        Assert.InRange(duration, Second, TimeSpan.MaxValue);
+
+        var listing = cluster.Ask(bucket, Eval(Keys + "return all", "k*"));
+        await world.Delay(duration / 4);
+        await client.Expect($"RENAME {names[0]} {names[^1]}", "+OK");
+
+        var listed = (await listing).Texts;
+        Assert.Contains("kept", listed);
+        Assert.InRange(listed.Length, 1, 2);
+    });
+
+    [Theory]
+    [Trait("Run", "Release")]
+    [InlineData(RedisCluster.Default)]
+    [InlineData(RedisCluster.Strong)]
     public void Clearing_a_cache_takes_about_two_listings(string bucket) => Run(async (world, cluster) =>
     {
         await cluster.Ask(bucket, "MSET cache:a 1 cache:b 1 cache:c 1");
