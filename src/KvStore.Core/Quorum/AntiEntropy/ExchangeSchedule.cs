@@ -15,7 +15,7 @@ namespace KvStore.Core.AntiEntropy;
 /// </summary>
 internal sealed class ExchangeSchedule
 {
-    private const int MaxScale = 16;
+    private const int MaxScale = 32;
 
     /// <summary>A repair within this many round trips has had only a few messages, and has mostly waited.</summary>
     private const int ShortRepairRoundTrips = 10;
@@ -52,7 +52,7 @@ internal sealed class ExchangeSchedule
     /// <summary>It rises while small replicas are refilled from other sites, because those exchanges mostly wait.</summary>
     private int Limit => _wasRepairShort ? Math.Max(_limit, RaisedLimit) : _limit;
 
-    private int RaisedLimit => Math.Min(Affordable, _limit * LinkWindow.Scale(_refillRoundTrip, milliseconds: 5, MaxScale));
+    private int RaisedLimit => Math.Min(Affordable, _limit * LinkWindow.Scale(_refillRoundTrip, milliseconds: 2.5, MaxScale));
 
     /// <summary>Sets the facts that decide whether the limit may rise.</summary>
     /// <param name="isIncomplete">Whether any replica of this node is incomplete.</param>
