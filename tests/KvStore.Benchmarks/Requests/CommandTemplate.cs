@@ -16,7 +16,8 @@ internal sealed class CommandTemplate
     private const int Members = 4;
 
     private readonly byte[] _bytes;
-    private readonly int _keyAt, _lastKeyAt, _noiseAt, _memberAt;
+    private readonly int[] _keysAt;
+    private readonly int _noiseAt, _memberAt;
     private readonly string[] _commands;
 
     private CommandTemplate(params string[] commands)
@@ -27,10 +28,13 @@ internal sealed class CommandTemplate
             let words = command.Split(' ')
             select $"*{words.Length}\r\n{string.Concat(words.Select(word => $"${word.Length}\r\n{word}\r\n"))}");
         (Name, Replies, _bytes) = (commands[0].Split(' ')[0], commands.Length, Encoding.ASCII.GetBytes(text));
-        (_keyAt, _noiseAt, _memberAt) = (Find(Key), Find(Noise), Find(Member));
-        _lastKeyAt = text.LastIndexOf(Key, StringComparison.Ordinal);
+        _noiseAt = Find(Noise);
+        _memberAt = Find(Member);
+        var keysAt = new List<int>();
+        for (var at = Find(Key); at >= 0; at = Find(Key, at + Key.Length)) keysAt.Add(at);
+        _keysAt = [.. keysAt];
 
-        int Find(string placeholder) => text.IndexOf(placeholder, StringComparison.Ordinal);
+        int Find(string placeholder, int start = 0) => text.IndexOf(placeholder, start, StringComparison.Ordinal);
     }
 
     public static CommandTemplate Get { get; } = new($"GET key:{Key}");
@@ -46,6 +50,15 @@ internal sealed class CommandTemplate
         new($"HSET hash:{Key} field{Member} {Value(Noise)}"),
         new($"LPUSH list:{Key} {Value(Noise)}"),
         new($"ZADD zset:{Key} 1{Noise} {Value(Member)}"),
+    ];
+
+    /// <summary>The writes that applications pipeline on one key. Each has keys of its own.</summary>
+    public static IReadOnlyList<CommandTemplate> HotKeyWrites { get; } =
+    [
+        new($"INCR counter:{Key}"),
+        new($"HSET hash:{Key} field{Member} {Value(Noise)}"),
+        new($"RPUSH list:{Key} {Value(Noise)}"),
+        new($"XADD stream:{Key} * field {Value(Noise)}"),
     ];
 
     public string Name { get; }
@@ -70,6 +83,20 @@ internal sealed class CommandTemplate
         return new($"SET large{valueBytes}:{Key} {value}");
     }
 
+    public static CommandTemplate SetMany(int keys) =>
+        new($"MSET {string.Join(' ', Enumerable.Range(0, keys).Select(part => $"part{part}:{Key} {Value(Noise)}"))}");
+
+    /// <summary>Reads the keys of <see cref="SetMany"/>.</summary>
+    public static CommandTemplate GetMany(int keys) =>
+        new($"MGET {string.Join(' ', Enumerable.Range(0, keys).Select(part => $"part{part}:{Key}"))}");
+
+    public static CommandTemplate Push(string list, int elements) =>
+        new($"RPUSH {list}:{Key} {string.Join(' ', Enumerable.Range(0, elements))}");
+
+    /// <summary>Moves an element between lists of <see cref="Push"/>.</summary>
+    public static CommandTemplate Move(string source, string destination) =>
+        new($"LMOVE {source}:{Key} {destination}:{Key} LEFT RIGHT");
+
     /// <summary>Overwrites a field of one hash. The key's digits choose the field.</summary>
     public static CommandTemplate SetField(string hash) => new($"HSET {hash} {Key} 1{Noise}");
 
@@ -86,8 +113,7 @@ internal sealed class CommandTemplate
     public void Write(Span<byte> output, int key, ulong random)
     {
         _bytes.CopyTo(output);
-        if (_keyAt >= 0) WriteDigits(output.Slice(_keyAt, Key.Length), (uint)key);
-        if (_lastKeyAt > _keyAt) WriteDigits(output.Slice(_lastKeyAt, Key.Length), (uint)key);
+        foreach (var at in _keysAt) WriteDigits(output.Slice(at, Key.Length), (uint)key);
         if (_noiseAt >= 0) WriteDigits(output.Slice(_noiseAt, Noise.Length), (uint)(random >> 32));
         if (_memberAt >= 0) output[_memberAt] = (byte)('0' + random % Members);
     }

@@ -14,6 +14,7 @@ internal sealed class RequestsPlan(Options options)
         new("warmup", "S", "50", "unmeasured load on each new cluster, and again before the commands"),
         new("rounds", "N", "5", "measurements of each system under each load. The tables show their medians"),
         new("seconds", "S", "2", "length of each measurement"),
+        new("nodes", "N", "3", "nodes in each cluster of the part pipelines"),
         new("peers", "LIST", string.Join(',', PeerKind.All.Select(kind => kind.Name)), "the stores of the part peers"),
         new("tests", "LIST", "all", $"the tests of the part redis-benchmark: all, or some of {RedisBenchmarkTest.Names}"),
         new("requests", "N", "10000", "requests in each measurement of the part redis-benchmark"),
@@ -41,6 +42,8 @@ internal sealed class RequestsPlan(Options options)
     public int Rounds { get; } = options.Number("rounds", 1, 100);
 
     public int Seconds { get; } = options.Number("seconds", 1, 3600);
+
+    public int Nodes { get; } = options.Number("nodes", 3, 8);
 
     public IReadOnlyList<PeerKind> Peers { get; } = PeerKind.Select(options.Text("peers"));
 

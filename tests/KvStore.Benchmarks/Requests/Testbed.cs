@@ -41,9 +41,9 @@ internal sealed class Testbed(RequestsPlan plan, string directory) : IDisposable
     public NodeGroup StartCluster(string app, int size, string settings = "", bool servesDynamoDb = false) => Start(
         new NodeSetup(app) { Settings = settings, ServesDynamoDb = servesDynamoDb }, size, plan.PortOffset + PortDistance);
 
-    /// <summary>Starts three nodes on the ports of the shared cluster, for a part that does not use that one.</summary>
-    public NodeGroup StartSecondCluster(string app, bool servesDynamoDb = false) =>
-        Start(new NodeSetup(app) { ServesDynamoDb = servesDynamoDb }, 3, plan.PortOffset);
+    /// <summary>Starts nodes on the ports of the shared cluster, for a part that does not use that one.</summary>
+    public NodeGroup StartSecondCluster(string app, bool servesDynamoDb = false, int size = 3) =>
+        Start(new NodeSetup(app) { ServesDynamoDb = servesDynamoDb }, size, plan.PortOffset);
 
     public EtcdCluster StartEtcd(string program)
     {

@@ -5,10 +5,13 @@ internal static class TransactionsPart
 {
     private const string Heading = "`MULTI` with two `SET`s";
 
+    public static readonly CommandTemplate AcrossPartitions =
+        CommandTemplate.Transaction(key => $"one:{key}", key => $"other:{key}");
+
     private static readonly (string Name, CommandTemplate Write)[] Kinds =
     [
         ("one tag", CommandTemplate.Transaction(key => $"{{{key}}}:one", key => $"{{{key}}}:other")),
-        ("across partitions", CommandTemplate.Transaction(key => $"one:{key}", key => $"other:{key}")),
+        ("across partitions", AcrossPartitions),
     ];
 
     public static void Print(Testbed testbed) => testbed.BesideRedis(Heading, redis =>
@@ -29,29 +32,4 @@ internal static class TransactionsPart
         }
         Report.Errors(own, redis);
     });
-
-    /// <summary>Compares transactions across partitions with the last release's, on new clusters with no other load.</summary>
-    public static void PrintBesideRelease(Testbed testbed)
-    {
-        var (plan, load) = (testbed.Plan, Workload.Concurrent.Only(Kinds[^1].Write));
-        using var current = testbed.StartSecondCluster(plan.App);
-        var own = Warm(Testbed.ThisBuild, current);
-        using var released = testbed.StartCluster(plan.Beside ?? LastRelease.App, 3);
-        var other = Warm(LastRelease.Name, released);
-        Report.ComparisonHead($"{Heading}, beside release {other.Name}", own.Name, other.Name);
-        var pair = Rounds.Alternate(plan.Rounds, () => own.Measure(load), () => other.Measure(load));
-        Report.Compare($"{Kinds[^1].Name}, {load.Connections} at a time", Figure.Rate, pair);
-        Report.Compare("", Figure.P99, pair);
-        Report.Compare("", Figure.Cpu, pair);
-        Report.Compare("", Figure.Garbage, pair);
-        Report.Errors(own, other);
-
-        Subject Warm(string name, NodeGroup cluster)
-        {
-            Testbed.WaitUntilServing(cluster);
-            var subject = Subject.Of(name, plan, cluster);
-            subject.WarmUp([load], plan.WarmUp);
-            return subject;
-        }
-    }
 }

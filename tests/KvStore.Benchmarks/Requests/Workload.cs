@@ -24,6 +24,9 @@ internal sealed record Workload(int Connections, int Depth, int ReadPercent)
     /// <summary>Replaces the plan's number of keys.</summary>
     public int? Keys { get; init; }
 
+    /// <summary>Whether a few keys get most operations. Otherwise all keys are equally likely.</summary>
+    public bool IsZipfian { get; init; }
+
     public string Title =>
         $"{Connections} connection{(Connections == 1 ? "" : "s")}{(Depth == 1 ? "" : $" with {Depth} pipelined")}, "
         + $"{ReadPercent} % reads";

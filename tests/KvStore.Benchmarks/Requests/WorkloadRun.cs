@@ -1,6 +1,7 @@
 using System.Diagnostics;
 using System.Net;
 using KvStore.Benchmarks.Engine;
+using KvStore.Benchmarks.Load;
 
 namespace KvStore.Benchmarks.Requests;
 
@@ -14,6 +15,7 @@ internal sealed class WorkloadRun : IDisposable
     private readonly int _keys;
     private readonly LatencyHistogram _latencies = new();
     private readonly LoadConnection[] _connections;
+    private readonly KeyChooser? _zipfianKeys;
     private BenchRandom _random = new((ulong)Stopwatch.GetTimestamp());
     private int _nextKey;
 
@@ -21,6 +23,7 @@ internal sealed class WorkloadRun : IDisposable
     public WorkloadRun(IReadOnlyList<IPEndPoint> endpoints, Workload workload, int keys, Action<string> onError)
     {
         (_workload, _keys) = (workload, keys);
+        if (workload.IsZipfian) _zipfianKeys = new KeyChooser(keys, isZipfian: true, KeyChooser.Zeta(keys), _random.Next());
         _connections = new LoadConnection[workload.Connections];
         for (var i = 0; i < _connections.Length; i++)
         {
@@ -29,7 +32,7 @@ internal sealed class WorkloadRun : IDisposable
         }
     }
 
-    /// <summary>Sends operations on uniformly distributed keys, and waits for the last replies.</summary>
+    /// <summary>Sends operations on random keys, and waits for the last replies.</summary>
     public LoadResult RunFor(int seconds)
     {
         var end = Stopwatch.GetTimestamp() + seconds * Stopwatch.Frequency;
@@ -71,7 +74,8 @@ internal sealed class WorkloadRun : IDisposable
         for (var i = 0; i < _workload.Depth; i++)
         {
             var command = _random.Below(100) < _workload.ReadPercent ? _workload.Read : _workload.Write;
-            connection.Add(command, (int)_random.Below(_keys), _random.Next());
+            var key = _zipfianKeys?.Next() ?? _random.Below(_keys);
+            connection.Add(command, (int)key, _random.Next());
         }
         return true;
     }
