@@ -1,6 +1,7 @@
 using System.IO.Pipelines;
 using System.Runtime.InteropServices;
 using System.Text;
+using KvStore.Simulator.Redis.Ordering;
 using KvStore.Simulator.Worlds;
 
 namespace KvStore.Simulator.Redis;
@@ -9,7 +10,7 @@ namespace KvStore.Simulator.Redis;
 /// A Redis client's connection. A command is a line of words. It has no timeout, so a reply that never comes fails the run.
 /// Only one caller at a time may wait for a reply.
 /// </summary>
-internal sealed class RedisConnection
+internal sealed class RedisConnection : IPipelinePort
 {
     private readonly World _world;
     private readonly SimulatedSocket _socket;
