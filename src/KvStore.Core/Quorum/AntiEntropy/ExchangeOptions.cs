@@ -20,7 +20,7 @@ public sealed record ExchangeOptions
     /// </summary>
     public int KeysPerMessage { get; init; } = 4_000;
 
-    /// <summary>The maximum number of states that are read or merged at once. A message takes several reads.</summary>
+    /// <summary>The maximum number of states that are read at once. A message takes several reads.</summary>
     public int StatesPerMessage { get; init; } = 32;
 
     /// <summary>The approximate limit on the bytes of states in one message. A larger state is sent alone.</summary>

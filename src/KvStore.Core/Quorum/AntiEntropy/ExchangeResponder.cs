@@ -15,6 +15,12 @@ internal sealed class ExchangeResponder
     /// </summary>
     private const int PushedFraction = 8;
 
+    /// <summary>
+    /// Each merge waits for a sync, so it takes as many states as this many reads. With more, the small local states that it
+    /// loads could exceed the size of a message.
+    /// </summary>
+    private const int ReadsPerMerge = 8;
+
     private readonly HashTree _tree;
     private readonly Func<SeenClaim> _seenClaim;
     private readonly RingEpoch _epoch;
@@ -147,7 +153,8 @@ internal sealed class ExchangeResponder
             return;
         }
 
-        var states = _sizes.TakeGroup(_toMerge, static state => state.Key, _options.StatesPerMessage, _options.BytesPerMessage);
+        var most = ReadsPerMerge * _options.StatesPerMessage;
+        var states = _sizes.TakeGroup(_toMerge, static state => state.Key, most, _options.BytesPerMessage);
         effects.Add(_sizes.MergeOf(states));
     }
 
