@@ -62,6 +62,7 @@ public sealed class NodeConfigurationSpec : IDisposable
               links { gather = "100ms", batch-itms = 5 }
               timeouts = 5s
               doors { http.port = 8080, other.port = 8081 }
+              storage.gather-bytes = 1 MiB
             }
             """);
         var problem = Mistakes(file, new() { ["KV_STORE__LIMITS__REQUESTS_IN_FLIGHT"] = "0" }, "kv-store.node.idd=1");
@@ -74,6 +75,7 @@ public sealed class NodeConfigurationSpec : IDisposable
             "n.conf:7: kv-store.timeouts: is a section, not a value",
             "n.conf:8: kv-store.doors.http.port: is not a setting. Use kv-store.listeners.http.port",
             "n.conf:8: kv-store.doors.other.port: is not a setting. hocon/reference.conf has all settings",
+            "n.conf:9: kv-store.storage.gather-bytes: is not a setting. hocon/reference.conf has all settings",
             "environment variable KV_STORE__LIMITS__REQUESTS_IN_FLIGHT: kv-store.limits.requests-in-flight: 0 is out of range",
             "--set kv-store.node.idd: kv-store.node.idd: is not a setting. Use kv-store.node.id",
         ];

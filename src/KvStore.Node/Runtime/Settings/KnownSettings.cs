@@ -58,7 +58,8 @@ internal static class KnownSettings
     /// <summary>Returns a hint that names the setting that was probably intended.</summary>
     private static string Meant(string path)
     {
-        const int farthest = 4;
+        // With more edits, the nearest name is often that of an unrelated setting.
+        const int farthest = 2;
         var nearest = All.MinBy(known => EditDistance.Between(known, path))!;
         if (EditDistance.Between(nearest, path) <= farthest) return $". Use {nearest}";
 
@@ -69,6 +70,6 @@ internal static class KnownSettings
             var alike = All.Where(known => known.EndsWith(ending, StringComparison.Ordinal)).ToList();
             if (alike.Count == 1) return $". Use {alike[0]}";
         }
-        return ". hocon/reference.conf has all settings";
+        return ". hocon/reference.conf has all settings, and CHANGELOG.md the renamed ones";
     }
 }
