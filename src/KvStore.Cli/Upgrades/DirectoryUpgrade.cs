@@ -25,6 +25,7 @@ internal static class DirectoryUpgrade
         foreach (var one in converted) table.Add(one.Directory, one.Node, $"{one.Before}", $"{one.After}");
         table.Write(Console.Out);
         HttpVerb.Remark("These directories are ready. Start their nodes with this release.");
+        if (acceptsRisk) HttpVerb.Remark($"Then replace any member that was left out. {Installation.Kv} status names it.");
     }
 
     /// <summary>Converts a stopped local cluster, unless each node can convert its own directory.</summary>

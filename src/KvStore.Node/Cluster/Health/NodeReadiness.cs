@@ -63,7 +63,8 @@ internal sealed class NodeReadiness(ClusterContext node, Func<string?> whyClosed
                 + "It has proposed the new address. A majority of the nodes must agree. "
                 + "If the old address is right, change akka.remote.dot-netty.tcp back and restart the node."
         : node.Peers.IsUnheard
-            ? "The other nodes are running, but none receives messages from this one. It is reconnecting. No action is needed."
+            ? "The other nodes are running, but none receives messages from this one. It is reconnecting. "
+                + "If this lasts, look in the log for the cause, such as nodes of a release that is too old."
         : whyClosed();
 
     /// <summary>Returns why clients should use other nodes, or null if there is no such fault.</summary>
