@@ -151,7 +151,7 @@ internal sealed class ClusterDirectory
         foreach (var node in cluster.Active)
         {
             Directory.CreateDirectory(NodeFolder(node));
-            File.WriteAllText(ConfigFile(node), ConfigOf(node, cluster));
+            File.WriteAllText(ConfigFile(node), NodeSettingsFile.Updated(ConfigFile(node), ConfigOf(node, cluster)));
         }
     }
 
@@ -205,7 +205,6 @@ internal sealed class ClusterDirectory
     private static string ConfigOf(LocalNode node, ClusterLayout cluster)
     {
         var text = new StringBuilder();
-        text.AppendLine("# Written by kv up. Every other setting has its default: hocon/reference.conf.");
         text.AppendLine("kv-store {");
         text.AppendLine($"  node.id = \"{node.Id}\"");
         if (node.Site is not null) text.AppendLine($"  node.rack = {node.Site}");
