@@ -71,7 +71,8 @@ internal sealed class PipelinesPart(RequestsPlan plan, Subject own, Subject rele
             "`LMOVE` without a tag",
             load with { Read = CommandTemplate.Move("left", "right"), Write = CommandTemplate.Move("right", "left") });
         Compare($"`MSET` of {KeysOfCommand} keys", setMany);
-        Compare($"`MGET` of {KeysOfCommand} keys", load with { ReadPercent = 100, Read = CommandTemplate.GetMany(KeysOfCommand) });
+        var getMany = load with { ReadPercent = 100, Read = CommandTemplate.GetMany(KeysOfCommand) };
+        Compare($"`MGET` of {KeysOfCommand} keys", getMany);
     }
 
     private void Compare(string title, Workload load) => Compare(title, (subject, seconds) => subject.RunFor(load, seconds));
