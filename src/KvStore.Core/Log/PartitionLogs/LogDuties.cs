@@ -94,8 +94,28 @@ internal sealed class LogDuties(LogMember member, LogLeader leader, PeerProgress
             if (view.IsUnsuspected(node)) rank++;
         }
         var hasLeader = !member.State.Accepted.IsNone || member.State.Agenda.HasOutbox;
+        var forLeadersDisk = NeedsLeadersVote(view) ? options.LongestPause : TimeSpan.Zero;
+
         // A large batch takes its leader longer, and a takeover sends it several more times.
-        return options.TakeOverAfter * (rank + (hasLeader ? 1 : 0) + ((member.Open?.Encoded.Length ?? 0) >> 20));
+        var steps = rank + (hasLeader ? 1 : 0) + ((member.Open?.Encoded.Length ?? 0) >> 20);
+        return (options.TakeOverAfter * steps) + forLeadersDisk;
+    }
+
+    /// <summary>
+    /// Whether the open slot's leader is reachable, and the other reachable members are no majority. It is then probably waiting
+    /// for its own disk. A takeover would wait for that disk too, and more often, so that the calls would time out.
+    /// </summary>
+    private bool NeedsLeadersVote(in LogView view)
+    {
+        var proposer = member.State.Accepted.Node;
+        var isOtherLeader = !member.State.Accepted.IsNone && proposer != output.Self;
+        if (!isOtherLeader || leader.ShouldSeal || !view.IsUnsuspected(proposer)) return false;
+        var others = 0;
+        foreach (var node in view.List.AllPrimaries)
+        {
+            if (node != proposer && view.IsUnsuspected(node)) others++;
+        }
+        return 2 * others <= view.List.AllPrimaries.Length;
     }
 
     /// <summary>The new primaries get their copies first, because writes would wait for them after the seal.</summary>
