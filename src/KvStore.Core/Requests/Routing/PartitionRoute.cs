@@ -184,7 +184,7 @@ internal sealed class PartitionRoute
         Advance(view, effects, releaseWaiting: true);
     }
 
-    private bool IsUsable(in PartitionView view) => _term >= _minTerm && view.IsRoutable(_via);
+    public bool IsUsable(in PartitionView view) => _term >= _minTerm && view.IsRoutable(_via);
 
     private static bool MayRetry(RoutedCall call, AttemptFailure failure, TimeSpan now)
     {

@@ -39,6 +39,8 @@ internal sealed class RequestRouter(
     /// <summary>The number of requests that wait for a leader or a retry.</summary>
     public int Waiting { get; private set; }
 
+    public bool HasLeader(PartitionId partition) => _routes[partition.Value]?.IsUsable(ViewOf(partition)) == true;
+
     public void Route(in RequestEnvelope envelope, PartitionId partition, bool isStrong)
     {
         var request = (ClientProtocol.ILeaderRequest)envelope.Request;

@@ -152,7 +152,9 @@ internal sealed class LeaderRouting
     private void FindLeader(in RequestEnvelope envelope, in RequestTarget target)
     {
         var isRouterFull = Router.Waiting * _shard.All.Actors.Count >= _shard.Slots.Limit;
-        if (isRouterFull) envelope.RefuseAsBusy();
+
+        // A request whose leader is known does not wait, so the elections of other partitions are no reason to refuse it.
+        if (isRouterFull && !Router.HasLeader(target.PreferenceList.Partition)) envelope.RefuseAsBusy();
         else Router.Route(envelope, target.PreferenceList.Partition, target.Bucket.IsStrong);
     }
 
