@@ -111,7 +111,7 @@ public sealed class UnfinishedRestoreSpec
         await target.Write(new ItemBatch(begun, ItemBatchMode.Keep, []), CancellationToken.None);
         var export = $"export {node.PathOf("copy.jsonl")} --table copy --restart";
 
-        await node.Refuses(export, "not finished");
+        await node.Refuses(export, "table copy is still being imported or restored");
 
         await node.Says($"restore {node.PathOf("backups")} --table orders --as copy --merge --yes", "1 restored");
         await node.Says(export, "1 item");
