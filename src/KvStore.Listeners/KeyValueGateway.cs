@@ -16,6 +16,7 @@ using KvStore.Node.Calls;
 using KvStore.Node.Clocks;
 using KvStore.Node.Memory;
 using KvStore.Node.Overload;
+using KvStore.Node.Pauses;
 using KvStore.Node.PubSub;
 using KvStore.Node.Settings;
 using KvStore.Transport.Loop;
@@ -48,6 +49,14 @@ internal sealed class KeyValueGateway(
     public NodeAnnouncements Announcements { get; init; } = new();
 
     public BucketUses Sizes { get; init; } = new();
+
+    public WriteGate Writes { get; init; } = new();
+
+    /// <summary>Returns the actor that pauses the writes at a member, or null if that is unreachable.</summary>
+    public Func<NodeId, IActorRef?> PausesOf { get; init; } = static _ => null;
+
+    /// <summary>The time on the monotonic clock of the node's scheduler.</summary>
+    public Func<TimeSpan> Uptime { get; init; } = static () => TimeSpan.Zero;
 
     /// <inheritdoc cref="PortSender.WriteObserver"/>
     public Action<ClientProtocol.ILeaderRequest, CancellationToken>? WriteObserver
@@ -185,5 +194,5 @@ internal sealed class KeyValueGateway(
         return _sender.Send(command with { IsInspection = true }, cancelled);
     }
 
-    private RequestId NextRequest() => new(_session, Interlocked.Increment(ref _lastRequest));
+    public RequestId NextRequest() => new(_session, Interlocked.Increment(ref _lastRequest));
 }

@@ -22,6 +22,7 @@ using KvStore.Node.Links;
 using KvStore.Node.Maintenance;
 using KvStore.Node.Membership;
 using KvStore.Node.PartitionLogs;
+using KvStore.Node.Pauses;
 using KvStore.Node.PubSub;
 using KvStore.Node.Repair;
 using KvStore.Node.Replication;
@@ -100,6 +101,7 @@ internal sealed class NodeComponents
             Clock = NodeClock.Get(_supervisor.System),
             Table = replication.Table,
             Sizes = _node.Sizes,
+            Writes = _node.Writes,
             Announcements = _node.Announcements,
             Observers = [_node.Announcements.Events, new ScriptPublisher(_node.PubSub)],
             ReceiversOf = _node.PubSub.ReceiversOf,
@@ -108,6 +110,7 @@ internal sealed class NodeComponents
             Clients = () => _node.Clients,
         };
         StartTransactions(context);
+        Dispatcher.Pauses = _node.Writes.Actor = StartPart(WritePausesActor.Props(context), "pauses");
         Disk.Pace.RoundTrip = () => _node.Peers.Distances.LongestRoundTrip;
         var images = StartImages(identity, replicas, context.Logs);
         var moves = new HandoffContext(settings.Id, Disk, Storage, replicas, _node.Ring, _node.Peers.Link, _ringOwner)

@@ -401,6 +401,8 @@ internal static class WireSamples
             ("find-leader", new LeaderProtocol.FindLeader(Epoch, Partition, A, B, term.Above())),
             ("leader-found", new LeaderProtocol.LeaderFound(Partition, A, B, new ElectionResult(Candidacy.Outvoted, term, A))),
             ("leader-declined", new LeaderProtocol.LeaderFound(Partition, A, A, new ElectionResult(Candidacy.Declined))),
+            ("pause-writes", new PauseProtocol.PauseWrites(Request, PauseProtocol.Step.Extend, Key.Bucket, [A, B], Data)),
+            ("pause-checked", new PauseProtocol.PauseChecked(IsIntact: true)),
             ("request-pre-vote", new LeaderProtocol.RequestPreVote(Partition, 300)),
             ("pre-vote-cast",
                 new LeaderProtocol.PreVoteCast(A, Partition, 300, new PreVote(term, [B], [A, B]) { IsDiskStalled = true })),

@@ -35,12 +35,6 @@ internal sealed class CopyEvaluation(
     /// <summary>Whether the bucket has a default time to live.</summary>
     public bool HasDefaultTtl { get; init; }
 
-    /// <summary>A reserved key that the commit must name. A part that replaced its reservation would release it.</summary>
-    public KeyCopy? Lock { get; init; }
-
-    /// <summary>The keys that the finished commands have used.</summary>
-    public IEnumerable<ReadOnlyMemory<byte>> Used => _used.Select(static copy => copy.Name);
-
     /// <summary>The commands that have finished, in order.</summary>
     public List<CopyResult> Results { get; } = [];
 
@@ -152,7 +146,7 @@ internal sealed class CopyEvaluation(
         if (bytes > CopyLimits.MaxChangedBytes) return new CopyStep.Refuse(CopyLimits.TooLarge);
         if (_changed.Count > BatchLimits.MaxChangedKeys) return new CopyStep.Refuse(KeyLimits.TooManyChanged);
         var commit = new CopyStep.Commit([], [], bytes);
-        foreach (var part in copies.ByPartition(Lock is null ? _used : _used.Union([Lock])))
+        foreach (var part in copies.ByPartition(_used))
         {
             var patches = part.Where(_changed.ContainsKey).SelectMany(PatchesOf).ToList();
             var watched = part.Select(copy => copy.WatchedAt(expiryTime)).ToList();

@@ -14,7 +14,6 @@ internal sealed class KeyCopies(Func<ReadOnlyMemory<byte>, PartitionId> partitio
 
     private readonly Dictionary<ReadOnlyMemory<byte>, KeyCopy> _copies = new(BytesComparer.Instance);
     private readonly HashSet<KeyCopy> _wanted = [];
-    private readonly HashSet<ReadOnlyMemory<byte>> _held = new(BytesComparer.Instance);
 
     /// <summary>The rest of the present round, in pieces that are each fetched at once.</summary>
     private readonly Queue<KeyCopy[]> _pieces = new();
@@ -57,8 +56,6 @@ internal sealed class KeyCopies(Func<ReadOnlyMemory<byte>, PartitionId> partitio
 
     private bool HasTooManyKeys => Count > BatchLimits.MaxUsedKeys || _nameBytes > KeyLimits.MaxNameBytes;
 
-    public bool Contains(ReadOnlyMemory<byte> key) => _copies.ContainsKey(key);
-
     /// <summary>Returns a key's value if it has been fetched, and otherwise null.</summary>
     public KeyValue? Peek(ReadOnlyMemory<byte> key) =>
         _copies.GetValueOrDefault(key) is { IsFetched: true } copy ? copy.Value : null;
@@ -77,19 +74,8 @@ internal sealed class KeyCopies(Func<ReadOnlyMemory<byte>, PartitionId> partitio
     public IEnumerable<IGrouping<PartitionId, KeyCopy>> ByPartition(IEnumerable<KeyCopy> copies) =>
         InOrder(copies.GroupBy(copy => partitionOf(copy.Name)));
 
-    /// <summary>Adds all keys and some others to those that are held, and returns the parts that have gained a key.</summary>
-    public List<CopyPart> NewHolds(IEnumerable<ReadOnlyMemory<byte>> others)
-    {
-        HashSet<PartitionId> grown = [];
-        foreach (var key in Names.Concat(others))
-        {
-            if (_held.Add(key)) grown.Add(partitionOf(key));
-        }
-        return Holds().FindAll(part => grown.Contains(partitionOf(part.Key)));
-    }
-
-    /// <summary>Returns the parts that name all held keys and change none.</summary>
-    public List<CopyPart> Holds() => [.. InOrder(_held.GroupBy(partitionOf)).Select(part => CopyPart.Holding([.. part]))];
+    /// <summary>Returns the parts that name all keys and change none.</summary>
+    public List<CopyPart> Holds() => [.. InOrder(Names.GroupBy(partitionOf)).Select(part => CopyPart.Holding([.. part]))];
 
     /// <summary>
     /// Returns the parts that fetch the next piece of what is missing, so that the limit on bytes is checked before all keys are

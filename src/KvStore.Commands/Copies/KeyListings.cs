@@ -5,7 +5,7 @@ namespace KvStore.Commands.Copies;
 /// <summary>
 /// The listings that the scripts of one command have needed. A script cannot list keys itself, so it continues as if there were
 /// none. Its caller makes the <see cref="Wanted"/> listings, and evaluates it again. One owner; not thread-safe.
-/// <para>Invariant: a range does not change during an attempt, so each evaluation gets further than the previous one.</para>
+/// <para>Invariant: a range never changes, so each evaluation gets further than the previous one.</para>
 /// </summary>
 internal sealed class KeyListings(Func<ReadOnlyMemory<byte>, ScanPosition> positionOf)
 {
@@ -30,12 +30,6 @@ internal sealed class KeyListings(Func<ReadOnlyMemory<byte>, ScanPosition> posit
 
     /// <summary>The listings that scripts have missed.</summary>
     public IReadOnlyList<ListingRequest> Wanted => _wanted;
-
-    /// <summary>Whether no listing has been made.</summary>
-    public bool IsEmpty => _ranges.Count == 0;
-
-    /// <summary>The listed keys that scripts have received. A range may have more, because SCAN reads ahead.</summary>
-    public HashSet<ReadOnlyMemory<byte>> Shown { get; } = new(BytesComparer.Instance);
 
     public long MemoryBytes => _nameBytes + ((long)_keys * KeyBytes);
 
@@ -81,27 +75,6 @@ internal sealed class KeyListings(Func<ReadOnlyMemory<byte>, ScanPosition> posit
     {
         _wanted.Remove(request);
         _ranges.Add(new ListedRange(request, [.. keys.OrderBy(static key => key.Position)], next));
-    }
-
-    /// <summary>Returns an instance that wants the listings that this one has.</summary>
-    public KeyListings Repeated()
-    {
-        var repeated = new KeyListings(positionOf);
-        repeated._wanted.AddRange(_ranges.Select(static range => range.Request));
-        return repeated;
-    }
-
-    public bool HasSameKeysAs(KeyListings repeated) => _ranges.Count == repeated._ranges.Count
-        && _ranges.Zip(repeated._ranges).All(static pair => pair.First.HasSameKeysAs(pair.Second));
-
-    /// <param name="repeated">A finished <see cref="Repeated"/>.</param>
-    public void RemoveKeysMissingIn(KeyListings repeated)
-    {
-        foreach (var later in repeated._ranges)
-        {
-            var index = _ranges.FindIndex(range => range.Request == later.Request);
-            _ranges[index] = _ranges[index].WithoutKeysMissingIn(later);
-        }
     }
 
     private void Want(ListingRequest request)

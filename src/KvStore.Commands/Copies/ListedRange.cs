@@ -10,15 +10,6 @@ internal sealed record ListedRange(ListingRequest Request, ScannedKey[] Keys, Sc
 {
     public bool Contains(ScanPosition position) => Request.From <= position && (Next is not { } end || position < end);
 
-    public bool HasSameKeysAs(ListedRange other) => Next == other.Next
-        && Keys.Select(static key => key.Name).SequenceEqual(other.Keys.Select(static key => key.Name), BytesComparer.Instance);
-
-    public ListedRange WithoutKeysMissingIn(ListedRange other)
-    {
-        var found = other.Keys.Select(static key => key.Name).ToHashSet(BytesComparer.Instance);
-        return this with { Keys = Array.FindAll(Keys, key => found.Contains(key.Name) || !other.Contains(key.Position)) };
-    }
-
     /// <summary>Returns about <paramref name="count"/> keys from a position in the range, and the position after them.</summary>
     public (ArraySegment<ScannedKey> Keys, ScanPosition? Next) Page(ScanPosition from, int count)
     {

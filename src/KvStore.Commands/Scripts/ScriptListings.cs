@@ -59,7 +59,6 @@ internal sealed class ScriptListings(KeyListings listings, KeyCopies copies)
         IEnumerable<ScannedKey> listed, IEnumerable<ReadOnlyMemory<byte>> written, KeyFilter filter, KeyValues keys,
         CommandContext at)
     {
-        listings.Shown.UnionWith(listed.Select(static key => key.Name));
         var unwritten = listed.Select(static key => key.Name).Where(key => !_written.Contains(key));
         return new Reply.List([.. unwritten.Where(MayExist).Concat(written.Where(Exists)).Select(key => new Reply.Bytes(key))]);
 

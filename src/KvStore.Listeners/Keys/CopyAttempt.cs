@@ -14,12 +14,14 @@ using KvStore.Wire;
 namespace KvStore.Listeners.Keys;
 
 /// <summary>
-/// Executes the steps of one <see cref="CopyEvaluation"/> in one transaction. Disposing of it releases its keys and its memory.
+/// Executes the steps of one <see cref="CopyEvaluation"/> in one transaction. Disposing of it releases its keys.
 /// One owner; not thread-safe.
+/// <para>Invariant: it lists keys only in a <see cref="ListingTurn"/>, and only while it holds no key. A listing waits for the
+/// writes in flight, which could be waiting for that key.</para>
 /// </summary>
 internal sealed class CopyAttempt(
     KeyValueGateway gateway, LocalEvaluations local, List<LaneCall> calls, KeyCopies copies, KeyListing listing,
-    ListingIsolation isolation) : IDisposable
+    ListingTurn? turn) : IDisposable
 {
     /// <summary>The total size of the large replies that MGETs may take from one attempt.</summary>
     private const int MaxSharedReplyBytes = 4 * 1024 * 1024;
@@ -30,28 +32,26 @@ internal sealed class CopyAttempt(
     /// <summary>Splits a group: a listing must not be older than the commands that precede its script.</summary>
     private static readonly Problem ListsInGroup = new("TRYAGAIN", "the script must run alone; nothing was changed, try again");
 
-    /// <summary>How often an attempt that holds keys checks the progress of its listing.</summary>
-    private static readonly TimeSpan ListingCheckInterval = TimeSpan.FromMilliseconds(50);
-
     private readonly OpenTransaction _transaction = new(gateway)
     {
         IsFetching = true,
+        IgnoresPauses = turn is not null,
         IsInspection = calls[0].Origin is { IsInspection: true },
     };
 
-    private readonly CopyMemory _memory = new(gateway);
-    private long _chargedBytes, _heldAt;
+    private long _chargedBytes;
     private bool _isHolding;
-
-    /// <summary>Returns the bucket's listing lock.</summary>
-    public required Func<ReadOnlyMemory<byte>> ListingLock { get; init; }
 
     /// <summary>The time allowed for the command, not counting its listings.</summary>
     public TimeSpan Timeout => _transaction.Timeout;
 
     public bool HasListed { get; private set; }
 
-    public CopyMemory Memory => _memory;
+    /// <summary>Whether a script waits for a listing. If the attempt has ended, the next one must make it.</summary>
+    public bool WantsListing => copies.Listings is { Wanted.Count: > 0 };
+
+    /// <summary>The memory to which it charges its copies, patches and replies.</summary>
+    public required CopyMemory Memory { get; init; }
 
     /// <summary>Why the attempt has failed; null after a conflict, which has changed nothing.</summary>
     public Problem? Problem { get; private set; }
@@ -62,7 +62,7 @@ internal sealed class CopyAttempt(
     /// <summary>Waits for a key, and reserves it until the attempt ends. Returns false if the attempt has failed.</summary>
     public async Task<bool> Hold(BucketKey key)
     {
-        ReplyMemory.Current = _memory;
+        ReplyMemory.Current = Memory;
         return await Prepare([CopyPart.Holding([key.Key.Memory])], isContended: true);
     }
 
@@ -71,15 +71,13 @@ internal sealed class CopyAttempt(
     /// <param name="context">Called once, after any wait for the keys.</param>
     public async Task<List<CopyResult>?> Run(bool holds, Func<CommandContext> context)
     {
-        ReplyMemory.Current = _memory;
-        var listingLock = isolation.TakesLock ? copies.Use(ListingLock()) : null;
+        ReplyMemory.Current = Memory;
+        if (WantsListing && !await List()) return null;
         if (copies.Excess is { } excess) return Fail(excess);
         if (!Charge()) return null;
-        if (holds && copies.LacksKeys && !await Prepare(isolation.FirstHolds(copies), isContended: true)) return null;
-        _heldAt = gateway.Time.GetTimestamp();
+        if (holds && copies.LacksKeys && !await Prepare(copies.Holds(), isContended: true)) return null;
         var evaluation = new CopyEvaluation(calls.ConvertAll(call => (call.Command, call.Invocation)), copies, IsLarge)
         {
-            Lock = listingLock,
             KeepsSlots = calls[0].Origin is { KeepsSlots: true },
             HasDefaultTtl = calls[0].Bucket.DefaultTtl is not null,
             Full = gateway.Sizes.Of(calls[0].Bucket)?.WhyFull is { } reason ? ReceivedCommand.FullError(reason) : null,
@@ -87,22 +85,21 @@ internal sealed class CopyAttempt(
         var (at, began) = (context(), gateway.Time.GetTimestamp());
         while (gateway.Time.GetElapsedTime(began) < Timeout)
         {
-            if (copies.Listings is { Wanted.Count: > 0 } listings)
+            if (WantsListing)
             {
-                if (!await List(listings)) return null;
+                if (!await List()) return null;
                 began = gateway.Time.GetTimestamp();
             }
             if (!await Fetch()) return null;
             switch (await local.Run(() => Advance(evaluation, at)))
             {
                 case CopyStep.Commit commit:
-                    if (!await MayCommit(evaluation, commit)) return null;
-                    _memory.IsServed = await Commit(commit, evaluation.Results);
-                    return _memory.IsServed ? evaluation.Results : null;
+                    Memory.IsServed = await Commit(commit, evaluation.Results);
+                    return Memory.IsServed ? evaluation.Results : null;
                 case CopyStep.Refuse refuse:
                     return Fail(refuse.Error);
                 case CopyStep.LacksMemory:
-                    _memory.OnRefused();
+                    Memory.OnRefused();
                     Problem = CopyMemory.Exhausted;
                     return null;
                 case CopyStep.Restart:
@@ -114,13 +111,10 @@ internal sealed class CopyAttempt(
         return null;
     }
 
-    public void Dispose()
-    {
-        _transaction.Abort();
-        _memory.Dispose();
-    }
+    public void Dispose() => _transaction.Abort();
 
-    private async Task<bool> List(KeyListings listings)
+    /// <summary>Makes the wanted listings. Returns false if the attempt has failed, or must leave them to the next.</summary>
+    private async Task<bool> List()
     {
         if (calls.Count > 1)
         {
@@ -129,54 +123,14 @@ internal sealed class CopyAttempt(
         }
         calls[0].RunsAlone = true;
         calls[0].RunsLong = true;
-        HasListed = true;
-        var began = gateway.Time.GetTimestamp();
-        var lister = new ScriptLister(listing, calls[0], listings, gateway.Time);
-        var listed = lister.ListWanted();
-        var continues = isolation.TakesLock ? await HoldDuring(listed, lister) : !_isHolding;
-        if (!continues) _transaction.Abort();
-        Problem = await listed ?? Problem;
-        isolation.OnListed(gateway.Time.GetElapsedTime(began), lister.SlowestPage);
-        return continues && Problem is null;
-    }
-
-    /// <summary>Returns false if the attempt must release its keys, because the listing and a transaction may deadlock.</summary>
-    private async Task<bool> HoldDuring(Task listed, ScriptLister lister)
-    {
-        while (lister.WaitsFor < isolation.Patience)
+        if (turn is null || _isHolding) return false;
+        foreach (var request in turn.Listings.Wanted)
         {
-            if (gateway.Time.GetElapsedTime(_heldAt) >= ListingIsolation.RenewAfter)
-            {
-                if (isolation.UsesOnlyListedKeys || !await Prepare(copies.Holds(), isContended: false)) break;
-                _heldAt = gateway.Time.GetTimestamp();
-            }
-            await listed.WaitAsync(ListingCheckInterval, gateway.Time).IgnoringFailure();
-            if (listed.IsCompleted) return true;
+            if (!await turn.Cover(request.Filter.Pattern)) return false;
         }
-        isolation.OnInterrupted();
-        return false;
-    }
-
-    /// <summary>Returns false if the evaluation's listings may be out of date, or the attempt has failed.</summary>
-    private async Task<bool> MayCommit(CopyEvaluation evaluation, CopyStep.Commit commit)
-    {
-        var verdict = isolation.Judge(evaluation.Used, writes: commit.Writes.Count > 0, copies);
-        if (verdict == ListingVerdict.Confirm) await ConfirmListings();
-        if (verdict != ListingVerdict.CommitIfUnchanged) return verdict == ListingVerdict.Commit;
-        // The lock's holder may already be ordered before a listed key, although its own new keys are not prepared yet.
-        if (RepliesOf(await _transaction.Read(Encode([CopyPart.Holding([ListingLock()])]))) is null) return false;
-        var repeated = isolation.Listings.Repeated();
-        return await List(repeated) && isolation.Listings.HasSameKeysAs(repeated);
-    }
-
-    /// <summary>Ends the attempt. The listing could otherwise wait for a transaction that waits for one of its keys.</summary>
-    private async Task ConfirmListings()
-    {
-        _transaction.Abort();
         HasListed = true;
-        var repeated = isolation.Listings.Repeated();
-        Problem = await new ScriptLister(listing, calls[0], repeated, gateway.Time).ListWanted();
-        isolation.Confirm(repeated);
+        Problem = await new ScriptLister(listing, calls[0], turn.Listings).ListWanted();
+        return Problem is null && !turn.IsOver;
     }
 
     /// <summary>Fetches what is missing, unless a limit is exceeded. Returns false if the attempt has failed.</summary>
@@ -186,8 +140,6 @@ internal sealed class CopyAttempt(
         {
             if (!Charge()) return false;
             if (!copies.LacksKeys) return true;
-            // Each new listing may have new keys, whose writers would otherwise starve the script.
-            if (isolation.TakesLock && !await Prepare(copies.NewHolds([]), isContended: true)) return false;
             var replies = RepliesOf(await _transaction.Read(Encode(copies.Fetches())));
             if (replies is null || !copies.TryAdd(replies)) return false;
         }
@@ -204,7 +156,7 @@ internal sealed class CopyAttempt(
         }
         var listed = copies.Listings?.MemoryBytes ?? 0;
         var total = (RequestMemory.CopiesOfReply * copies.FetchedBytes) + copies.MemoryOfKeys + listed;
-        Problem = total > _chargedBytes ? _memory.Hold(total - _chargedBytes) : null;
+        Problem = total > _chargedBytes ? Memory.Hold(total - _chargedBytes) : null;
         _chargedBytes = total;
         return Problem is null;
     }
@@ -225,16 +177,16 @@ internal sealed class CopyAttempt(
 
     private async Task<bool> Commit(CopyStep.Commit commit, List<CopyResult> results)
     {
-        Problem = _memory.Hold(RequestMemory.CopiesOfWrite * commit.Bytes);
+        Problem = Memory.Hold(RequestMemory.CopiesOfWrite * commit.Bytes);
         for (var i = 0; i < results.Count && Problem is null; i++) Problem = await ReserveFor(calls[i], results[i].Reply);
         if (Problem is not null) return false;
         Proposed = results.Count;
-        if (commit is { Writes: [], Checks: [] }) return true;
-        if (copies.Count > BatchLimits.MaxKeys) return await CommitInPieces(commit);
+        if (commit is { Writes: [], Checks: [] }) return await EndTurn();
+        if (turn is not null || copies.Count > BatchLimits.MaxKeys) return await CommitInPieces(commit);
         return RepliesOf(await _transaction.Commit(Encode(commit.Writes), Encode(commit.Checks))) is not null;
     }
 
-    /// <summary>As in a single call, the checks run while all changes are reserved.</summary>
+    /// <summary>As in a single call, the checks run while all changes are reserved. So does that of the listings.</summary>
     private async Task<bool> CommitInPieces(CopyStep.Commit commit)
     {
         if (!await Prepare(commit.Writes, isContended: false)) return false;
@@ -242,8 +194,10 @@ internal sealed class CopyAttempt(
         {
             if (RepliesOf(await _transaction.Read(Encode(piece))) is null) return false;
         }
-        return RepliesOf(await _transaction.Commit([], [])) is not null;
+        return await EndTurn() && RepliesOf(await _transaction.Commit([], [])) is not null;
     }
+
+    private async Task<bool> EndTurn() => turn is null || await turn.End();
 
     private async Task<bool> Prepare(List<CopyPart> parts, bool isContended)
     {

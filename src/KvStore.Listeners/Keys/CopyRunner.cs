@@ -13,7 +13,8 @@ namespace KvStore.Listeners.Keys;
 
 /// <summary>
 /// Runs a group of commands across partitions as one transaction. The first attempt reserves at most a gate until it commits.
-/// After conflicts, each attempt first reserves all keys found so far, so busy keys cannot starve it. Thread-safe.
+/// After conflicts, each attempt first reserves all keys found so far, so busy keys cannot starve it. A script that lists keys
+/// starts again in a <see cref="ListingTurn"/>. Thread-safe.
 /// <para>Invariant: only an attempt that has certainly changed nothing is repeated.</para>
 /// </summary>
 internal sealed class CopyRunner(KeyValueGateway gateway, Func<Ring> ring, LocalEvaluations local, KeyListing listing)
@@ -22,8 +23,16 @@ internal sealed class CopyRunner(KeyValueGateway gateway, Func<Ring> ring, Local
     /// <summary>How often a group queues for memory, each time with a new timeout.</summary>
     private const int MaxWaits = 32;
 
+    /// <summary>The turns whose listings do not count toward the timeout, because they may be long.</summary>
+    private const int UntimedTurns = 3;
+
     private static readonly Problem Contended = new(
         "TRYAGAIN", $"{Problems.Why(CommandFailure.Contention)}; nothing was changed, try again");
+
+    private static readonly Problem NotPaused = new(
+        "TRYAGAIN",
+        "the script lists keys, for which other scripts must finish and all nodes must pause their writes, and that has not "
+        + "happened in time; nothing was changed, try again. kv status lists the slow and unreachable nodes.");
 
     private readonly CopyGates _gates = new(gateway.Time);
     private readonly MemberCursors _cursors = new();
@@ -31,6 +40,7 @@ internal sealed class CopyRunner(KeyValueGateway gateway, Func<Ring> ring, Local
 
     public async Task<List<Outcome<Reply>>> Run(List<LaneCall> calls, Action extend)
     {
+        using var turns = new ListingTurns(gateway, ring);
         var (name, began) = (calls[0].Bucket.Name, gateway.Time.GetTimestamp());
         var declared = calls.SelectMany(call => call.LikelyKeys);
         IEnumerable<ReadOnlyMemory<byte>> found = [];
@@ -38,46 +48,57 @@ internal sealed class CopyRunner(KeyValueGateway gateway, Func<Ring> ring, Local
         // The writers that an MGET meets pass no gate.
         var gate = calls[0].Command is Transaction or ScatterCommand ? null : CopyGates.Of(name, calls[0].LikelyKeys);
         var holds = false;
-        var isolation = new ListingIsolation(key => ScanPosition.Of(calls[0].Bucket.TokenOf(Key.Create(key))));
+        var lists = false;
         var timeout = gateway.MaxBudget;
         while (isWaiting || gateway.Time.GetElapsedTime(began) < timeout)
         {
             var current = ring();
             var bucket = current.Buckets.Find(name) ?? calls[0].Bucket;
             PartitionId PartitionOf(ReadOnlyMemory<byte> key) => current.PartitionOf(bucket.TokenOf(Key.Create(key)));
-            isolation.BeginAttempt();
-            var copies = new KeyCopies(PartitionOf)
-            {
-                Listings = isolation.Listings,
-                FetchesSiblings = Version7.MovesSiblings(current.Level),
-            };
-            using var attempt = new CopyAttempt(gateway, local, calls, copies, listing, isolation)
-            {
-                ListingLock = () => ListingIsolation.LockOf(PartitionOf, current.PartitionCount),
-            };
+            using var memory = new CopyMemory(gateway);
             if (isWaiting)
             {
-                await attempt.Memory.WaitFor(needs);
+                // The paused writes may hold the memory.
+                turns.Dispose();
+                await memory.WaitFor(needs);
                 if (calls.Exists(call => call.IsCancelled)) return Fail(calls, CopyMemory.Exhausted, proposed: 0);
                 began = gateway.Time.GetTimestamp();
+                isWaiting = false;
             }
+            if (lists && await turns.Continue(bucket) is { } refusal) return Fail(calls, refusal, proposed: 0);
+            var turn = turns.Current;
+            if (turn is { IsOver: true }) continue;
+            var copies = new KeyCopies(PartitionOf)
+            {
+                Listings = turn?.Listings ?? ListingTurn.NewListings(bucket),
+                FetchesSiblings = Version7.MovesSiblings(current.Level),
+            };
+            using var attempt = new CopyAttempt(gateway, local, calls, copies, listing, turn) { Memory = memory };
             if (holds || gate is not { } passed || !_gates.IsInUse(passed) || await attempt.Hold(passed))
             {
-                if (!holds && waits == 0) extend();
+                if (!holds && !lists && waits == 0) extend();
                 if (holds && gate is { } held) copies.Use(held.Key.Memory);
-                foreach (var key in declared.Concat(found.Where(isolation.ReservesEarly))) copies.Use(key);
+                foreach (var key in declared.Concat(found)) copies.Use(key);
                 if (await attempt.Run(holds, () => ContextOf(bucket)) is { } results) return Finish(calls, results);
             }
-            needs = Math.Max(needs, attempt.Memory.Needs);
-            isWaiting = attempt is { Memory.Needs: > 0, Problem.Code: "BUSY" } && ++waits <= MaxWaits;
+            needs = Math.Max(needs, memory.Needs);
+            isWaiting = memory.Needs > 0 && attempt.Problem is { Code: "BUSY" } && ++waits <= MaxWaits;
             if (!isWaiting && attempt.Problem is { } problem) return Fail(calls, problem, attempt.Proposed);
-            if (isolation.HasListed) holds = true;
-            else if (!isWaiting && (gate is not { } contended || !_gates.OnConflict(contended))) holds = true;
+            if (attempt.WantsListing)
+            {
+                // No other transaction runs in its turn, so it needs no gate.
+                lists = true;
+                gate = null;
+            }
+            else if (!isWaiting && (gate is not { } contended || !_gates.OnConflict(contended)))
+            {
+                holds = true;
+            }
             found = copies.Names;
             timeout = attempt.Timeout;
-            if (attempt.HasListed && isolation.IsUntimed) began = gateway.Time.GetTimestamp();
+            if (attempt.HasListed && turns.Count <= UntimedTurns) began = gateway.Time.GetTimestamp();
         }
-        return Fail(calls, Contended, proposed: 0);
+        return Fail(calls, turns.Current is { IsOver: true } ? NotPaused : Contended, proposed: 0);
     }
 
     private CommandContext ContextOf(BucketDefinition bucket) => gateway.CurrentContext() with

@@ -14,10 +14,13 @@ internal sealed class KeyListing(KeySpaces spaces, Key? pattern = null)
 {
     private const int MaxTries = 3;
 
-    /// <summary>
-    /// The number of partitions that <see cref="Walk"/> scans concurrently. Their pages are in memory together.
-    /// </summary>
+    /// <summary>The number of partitions that a full scan begins with concurrently. Their pages are in memory together.</summary>
     private const int SideBySide = 4;
+
+    /// <summary>A scan widens up to this while its pages are small and quick, because round trips then limit it.</summary>
+    private const int MaxSideBySide = 32;
+
+    private const int SmallPageKeys = 256;
 
     /// <summary>The page size of a full scan.</summary>
     public const int PageKeys = 16_384;
@@ -27,6 +30,8 @@ internal sealed class KeyListing(KeySpaces spaces, Key? pattern = null)
 
     /// <summary>Bounds the time that matching takes on a replica's scanner.</summary>
     private const int MaxSentPatternBytes = 128;
+
+    private static readonly TimeSpan QuickRound = TimeSpan.FromMilliseconds(500);
 
     /// <summary>Returns a listing whose replicas may leave out the keys that do not match. The caller still filters.</summary>
     public KeyListing Preferring(ReadOnlyMemory<byte>? glob) =>
@@ -122,27 +127,61 @@ internal sealed class KeyListing(KeySpaces spaces, Key? pattern = null)
             (await Page(bucket, from, SampleKeys, cancelled)).TryGet(out var page, out _) ? [.. found.Union(page.Keys)] : found);
     }
 
-    private async Task<Problem?> Walk(
+    /// <summary>Visits the pages from a position on, in order. Returns the problem that ended the scan, or null.</summary>
+    /// <param name="scan">The bucket and the pages.</param>
+    /// <param name="from">The first position.</param>
+    /// <param name="among">The partitions to scan; null for all.</param>
+    /// <param name="show">Called with each page's keys and the position after it; returns false to stop the scan.</param>
+    public Task<Problem?> EachFrom(
+        PageRequests scan, ScanPosition from, IReadOnlySet<PartitionId>? among,
+        Func<IReadOnlyList<Key>, ScanPosition?, bool> show)
+    {
+        if (Within(among, from) is not { } first) return Task.FromResult<Problem?>(null);
+        var later = StartsOf(among ?? spaces.Ring.Partitions).Where(start => start > first).Order();
+        return Walk(scan, [first, .. later], firstWidth: 1, show);
+    }
+
+    private IEnumerable<ScanPosition> StartsOf(IEnumerable<PartitionId> partitions) =>
+        partitions.Select(partition => ScanPosition.Of(partition, spaces.Ring.PartitionCount));
+
+    private Task<Problem?> Walk(
         BucketName bucket, IEnumerable<PartitionId> partitions, Func<IReadOnlyList<Key>, bool> show, CancellationToken cancelled)
     {
-        var count = spaces.Ring.PartitionCount;
-        foreach (var some in partitions.Chunk(SideBySide))
+        var scan = new PageRequests(bucket, PageKeys, Only: null, cancelled);
+        return Walk(scan, [.. StartsOf(partitions)], SideBySide, (keys, _) => show(keys));
+    }
+
+    /// <summary>Scans from each position to the end of its partition.</summary>
+    private async Task<Problem?> Walk(
+        PageRequests scan, ScanPosition[] starts, int firstWidth, Func<IReadOnlyList<Key>, ScanPosition?, bool> show)
+    {
+        var time = spaces.Gateway.Time;
+        var width = firstWidth;
+        var done = 0;
+        while (done < starts.Length)
         {
-            var walks = await Task.WhenAll(
-                some.Select(partition => Page(bucket, ScanPosition.Of(partition, count), PageKeys, cancelled)));
-            for (var i = 0; i < walks.Length; i++)
+            var began = time.GetTimestamp();
+            var firstPages = await Task.WhenAll(starts.Skip(done).Take(width).Select(PageAt));
+            var isCheap = time.GetElapsedTime(began) < QuickRound;
+            foreach (var first in firstPages)
             {
-                if (!walks[i].TryGet(out var page, out var problem)) return problem;
-                if (!show(page.Keys)) return null;
-                // Scan the rest of a large partition, up to the start of the next one.
-                while (page.Next is { } next && spaces.Ring.PartitionOf(next.First) == some[i])
+                var partition = spaces.Ring.PartitionOf(starts[done++].First);
+                if (!first.TryGet(out var page, out var problem)) return problem;
+                if (!show(page.Keys, page.Next)) return null;
+                isCheap &= page.Keys.Count < SmallPageKeys;
+                while (page.Next is { } next && spaces.Ring.PartitionOf(next.First) == partition)
                 {
-                    if (!(await Page(bucket, next, PageKeys, cancelled)).TryGet(out page, out problem)) return problem;
-                    if (!show(page.Keys)) return null;
+                    isCheap = false;
+                    if (!(await PageAt(next)).TryGet(out page, out problem)) return problem;
+                    if (!show(page.Keys, page.Next)) return null;
                 }
             }
+            width = isCheap ? Math.Min(2 * width, MaxSideBySide) : firstWidth;
         }
         return null;
+
+        Task<Outcome<(IReadOnlyList<Key> Keys, ScanPosition? Next)>> PageAt(ScanPosition from) =>
+            Page(scan.Bucket, from, scan.Max, scan.Cancelled, scan.Only);
     }
 
     /// <summary>Requests one page, with retries in case the ring has just changed.</summary>
@@ -157,4 +196,7 @@ internal sealed class KeyListing(KeySpaces spaces, Key? pattern = null)
             if (i == MaxTries || answer is null) return Problems.OfListing(answer);
         }
     }
+
+    /// <summary>What all pages of a scan have in common. The fields are the arguments of <see cref="Page"/>.</summary>
+    public readonly record struct PageRequests(BucketName Bucket, int Max, ObjectType? Only, CancellationToken Cancelled);
 }

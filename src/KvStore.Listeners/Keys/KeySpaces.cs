@@ -46,6 +46,9 @@ internal sealed class KeySpaces(KeyValueGateway gateway, BucketChanges changes, 
             Requests = node.Requests.Ports,
             Announcements = node.Announcements,
             Sizes = node.Sizes,
+            Writes = node.Writes,
+            PausesOf = node.PausesOf,
+            Uptime = () => node.Disk.ActorSystem.Scheduler.MonotonicClock,
         },
         new BucketChanges(node.RingOwner, runtime.Time), () => node.Ring, metrics);
 

@@ -26,6 +26,7 @@ internal sealed class OpenTransaction(KeyValueGateway gateway)
     /// <summary>The room for the overhead of replies, which the limit on fetched bytes does not count.</summary>
     private const int FetchMarginBytes = 1 << 20;
 
+    private readonly TransactionPasses _passes = new(gateway);
     private Handover<TransactionCoordinator>? _open;
     private BucketKey? _shard;
     private BucketName? _internalBucket;
@@ -38,6 +39,9 @@ internal sealed class OpenTransaction(KeyValueGateway gateway)
 
     /// <inheritdoc cref="CommandOrigin.IsInspection"/>
     public bool IsInspection { get; init; }
+
+    /// <summary>Whether it belongs to a script that lists keys. The writes of its bucket are paused for that script.</summary>
+    public bool IgnoresPauses { get; init; }
 
     /// <summary>Runs a whole transaction in one call.</summary>
     /// <param name="parts">The parts, in partition order.</param>
@@ -151,12 +155,21 @@ internal sealed class OpenTransaction(KeyValueGateway gateway)
             ticket.Dispose();
             throw new OperationCanceledException(cancelled);
         }
+        if (await EnterGate(run) is { } paused)
+        {
+            ticket.Dispose();
+            return new TransactionsActor.Ended(Outcome: null) { Refusal = paused.Text };
+        }
         run = run with { Open = _open };
         _open = null;
         var ended = await AskAsLoad(run, ticket).WaitAsync(cancelled);
         _open = ended?.Open;
         return ended;
     }
+
+    private ValueTask<Problem?> EnterGate(TransactionsActor.Run run) => IgnoresPauses
+        ? default
+        : _passes.Enter(run.Parts.Select(static part => part.Key.Bucket).Distinct(), Timeouts * run.Timeout);
 
     /// <summary>A call counts as load until it ends, even if its client has left.</summary>
     private async Task<TransactionsActor.Ended?> AskAsLoad(TransactionsActor.Run run, PortTicket ticket)
@@ -174,6 +187,7 @@ internal sealed class OpenTransaction(KeyValueGateway gateway)
         }
         finally
         {
+            if (ended?.Open is null) _passes.End();
             ticket.EndAttempt(isServed: ended?.Outcome is TransactionOutcome.Done);
         }
     }

@@ -1,3 +1,6 @@
+using System.Globalization;
+using KvStore.Core.Calls;
+using KvStore.Simulator.Machines;
 using KvStore.Simulator.Redis;
 using static KvStore.Simulator.Tests.Redis.RedisScript;
 
@@ -92,6 +95,118 @@ public sealed class ListingScriptsSpec
     });
 
     [Theory]
+    [InlineData(RedisCluster.Strong, Keys, "RENAME own:{0} own:{1}")]
+    [InlineData(RedisCluster.Default, Keys, "SET own:{1} 1;DEL own:{0}")]
+    public void A_script_finds_a_key_whose_name_keeps_changing(string bucket, string listing, string change) =>
+        Run(async (_, cluster) =>
+        {
+            await cluster.Ask(bucket, "SET own:0 1");
+            var number = 0;
+            var looking = Look();
+            await cluster.Repeat(looking, bucket, Change);
+            await looking;
+            Assert.InRange(number, Moments, int.MaxValue);
+
+            async Task Change(RedisConnection client)
+            {
+                var commands = string.Format(CultureInfo.InvariantCulture, change, number, number + 1);
+                foreach (var command in commands.Split(';')) Assert.Equal(RequestResult.Done, (await client.Ask(command)).Result);
+                number++;
+            }
+
+            async Task Look()
+            {
+                for (var i = 0; i < Moments; i++)
+                    Assert.Equal(":0", $"{await cluster.Ask(bucket, Eval(listing + SetIfNone, "own:* own:second"))}");
+            }
+        });
+
+    [Theory]
+    [Trait("Run", "Release")]
+    [InlineData(RedisCluster.Default, Scan, "RENAME own:{0} own:{1}")]
+    [InlineData(RedisCluster.Strong, Scan, "SET own:{1} 1;DEL own:{0}")]
+    [InlineData(RedisCluster.Strong, Keys, "MULTI;SET own:{1} 1;DEL own:{0};EXEC")]
+    public void So_does_a_script_that_scans_or_meets_other_commands(string bucket, string listing, string change) =>
+        A_script_finds_a_key_whose_name_keeps_changing(bucket, listing, change);
+
+    [Theory]
+    [Trait("Run", "Release")]
+    [InlineData(RedisCluster.Default)]
+    [InlineData(RedisCluster.Strong)]
+    public void A_script_lists_no_key_without_those_that_were_written_before_it(string bucket) => Run(async (_, cluster) =>
+    {
+        var written = 0;
+        var looking = Look();
+        await cluster.Repeat(looking, bucket, client => client.Expect($"SET n:{written++} 1", "+OK"));
+        await looking;
+
+        async Task Look()
+        {
+            for (var i = 0; i < Moments; i++)
+            {
+                var listed = (await cluster.Ask(bucket, Eval(Keys + "return all", "n:*"))).Texts;
+                Assert.Equal(Enumerable.Range(0, listed.Length).Select(number => $"n:{number}").ToHashSet(), [.. listed]);
+            }
+        }
+    });
+
+    [Theory]
+    [Trait("Run", "Release")]
+    [InlineData(RedisCluster.Default)]
+    [InlineData(RedisCluster.Strong)]
+    public void Reads_and_writes_of_other_keys_do_not_wait_for_a_listing(string bucket) => Run(async (world, cluster) =>
+    {
+        await cluster.Ask(bucket, "MSET cache:a 1 other 1");
+        await cluster.Ask(bucket, "KEYS *");
+        var client = await cluster.Connect(bucket: bucket);
+        world.Network.ExtraDelay = Second / 20;
+        var listing = cluster.Ask(bucket, Eval(Keys + "return #all", "cache:*"));
+        await world.Delay(Second);
+
+        client.Send("INCR other", "STRLEN cache:a");
+
+        Assert.Equal([":1", ":2"], Sorted(await client.Receive(2)));
+        Assert.False(listing.IsCompleted);
+        await client.Expect("SET cache:b 1", "+OK");
+        Assert.Equal(":1", $"{await listing}");
+    });
+
+    [Fact]
+    [Trait("Run", "Release")]
+    public void A_script_does_not_list_while_a_node_that_it_cannot_reach_serves_writes() => Run(async (world, cluster) =>
+    {
+        await cluster.Ask(RedisCluster.Default, "KEYS *");
+        var client = await cluster.Connect(0);
+        world.Network.Partition([cluster.Nodes.Machine(0)], [cluster.Nodes.Machine(2)]);
+        await world.Delay(15 * Second);
+
+        var refusal = await client.Ask(Eval(Keys + SetIfNone, "slot:* slot:a"));
+
+        Assert.StartsWith("-TRYAGAIN the script lists keys", $"{refusal}", StringComparison.Ordinal);
+        cluster.Nodes.Isolate(2);
+        await world.Delay(15 * Second);
+        await client.Expect(Eval(Keys + SetIfNone, "slot:* slot:a"), ":1");
+    });
+
+    [Fact]
+    [Trait("Run", "Release")]
+    public void Writes_resume_if_the_node_of_a_script_fails() => Run(async (world, cluster) =>
+    {
+        await cluster.Ask(RedisCluster.Default, "KEYS *");
+        var failing = await cluster.Connect(0);
+        var writer = await cluster.Connect(1);
+        world.Network.ExtraDelay = Second / 20;
+        failing.Send(Eval(Keys + Clear, "cache:*"));
+        await world.Delay(Second);
+
+        cluster.Nodes.Crash(0, CrashKind.Reset);
+        world.Network.ExtraDelay = TimeSpan.Zero;
+
+        Assert.InRange(await world.Time(writer.Expect("SET cache:a 1", "+OK")), Second, 4 * Second);
+        await writer.Expect(Eval(Keys + Clear, "cache:*"), ":1");
+    });
+
+    [Theory]
     [Trait("Run", "Release")]
     [InlineData(RedisCluster.Default)]
     [InlineData(RedisCluster.Strong)]
@@ -118,7 +233,7 @@ public sealed class ListingScriptsSpec
     [Trait("Run", "Release")]
     [InlineData(RedisCluster.Default)]
     [InlineData(RedisCluster.Strong)]
-    public void Clearing_a_cache_takes_about_two_listings(string bucket) => Run(async (world, cluster) =>
+    public void Clearing_a_cache_takes_at_most_three_times_a_listing(string bucket) => Run(async (world, cluster) =>
     {
         await cluster.Ask(bucket, "MSET cache:a 1 cache:b 1 cache:c 1");
         var listing = await TimeOf(cluster, bucket, "KEYS cache:*");

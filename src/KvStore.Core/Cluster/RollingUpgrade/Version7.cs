@@ -34,6 +34,9 @@ internal static class Version7
     /// <summary>Whether a script's reply can list the keys that it has read.</summary>
     public static bool ListsScriptReads(int level) => IsReached(level);
 
+    /// <summary>Whether the nodes pause the writes that could change what a script lists.</summary>
+    public static bool PausesWrites(int level) => IsReached(level);
+
     /// <summary>Whether a journal's requests can carry the fence of their writer.</summary>
     public static bool FencesWriters(int level) => IsReached(level);
 

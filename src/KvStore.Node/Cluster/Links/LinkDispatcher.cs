@@ -21,6 +21,7 @@ internal sealed class LinkDispatcher
     private volatile IActorRef? _hints;
     private volatile IActorRef? _decisions;
     private volatile IActorRef? _announcements;
+    private volatile IActorRef? _pauses;
     private volatile IActorRef? _clusterJoin;
     private volatile IActorRef? _storage;
     private volatile ReplicaTable? _table;
@@ -85,6 +86,12 @@ internal sealed class LinkDispatcher
         set => _announcements = value;
     }
 
+    public IActorRef? Pauses
+    {
+        get => _pauses;
+        set => _pauses = value;
+    }
+
     public IActorRef? Hints
     {
         get => _hints;
@@ -144,6 +151,7 @@ internal sealed class LinkDispatcher
         PubSubProtocol.PubSubEnvelope or PubSubProtocol.PubSubAck => PubSub,
         NodeProtocol.HintQuotaRequest or NodeProtocol.RangeDirty or NodeProtocol.FindHints => Hints,
         LogProtocol.FindOldestReservation => Decisions,
+        PauseProtocol.PauseWrites => Pauses,
         ReportProtocol.AskReport => Supervisor,
         NodeProtocol.BootstrapRequest => ClusterJoin,
         NodeProtocol.RingLogEnvelope or NodeProtocol.AskEpoch or ReplicaProtocol.ReplicaFilled

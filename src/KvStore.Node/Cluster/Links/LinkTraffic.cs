@@ -104,6 +104,7 @@ internal static class LinkTraffic
             command.Request, wasSent ? RequestResult.Unknown : RequestResult.NotDone, CommandFailure.Unreachable, default),
         ClientProtocol.StrongKeyRequest strong => new ClientProtocol.StrongKeyDone(strong.Request, FailedOutcome(wasSent)),
         LogProtocol.RelayedRequest relayed => Refuse(relayed.Request, node, refusal, wasSent),
+        PauseProtocol.PauseWrites => new PauseProtocol.PauseChecked(IsIntact: false),
         ReportProtocol.AskReport => new ReportProtocol.Reported(null),
         _ => null,
     };

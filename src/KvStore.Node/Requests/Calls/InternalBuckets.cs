@@ -14,7 +14,7 @@ internal static class InternalBuckets
     public static bool OnlyReads(ClientProtocol.RunCommand request) =>
         ReceivedCommand.TryRead(request, TimeSpan.Zero, out var sent, out _) && OnlyReads(sent.Command);
 
-    private static bool OnlyReads(ParsedCommand command) => command is ScatterCommand spread
+    public static bool OnlyReads(ParsedCommand command) => command is ScatterCommand spread
         ? spread.Parts.All(part => CommandTable.TryParse(part, out var one, out _) && one.IsRead)
         : command.IsRead;
 }

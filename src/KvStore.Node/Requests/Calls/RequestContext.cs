@@ -16,6 +16,7 @@ using KvStore.Node.Links;
 using KvStore.Node.Membership;
 using KvStore.Node.Memory;
 using KvStore.Node.Overload;
+using KvStore.Node.Pauses;
 using KvStore.Node.Settings;
 using KvStore.Wire;
 
@@ -93,6 +94,8 @@ internal sealed record RequestContext(
     public Action<ReplicaProtocol.StoreReplica>? OnWriteAcknowledged { get; init; }
 
     public BucketUses Sizes { get; init; } = new();
+
+    public WriteGate Writes { get; init; } = new();
 
     public NodeAnnouncements Announcements { get; init; } = new();
 

@@ -54,7 +54,7 @@ internal sealed class CoordinatorActor : UntypedActor
         _buckets = new BucketRequests(context, capacity, children);
         _runner = new RequestRunner(_shard, _batches, _leaders, _pacer);
         _routing = new LeaderRouting(_shard, validator, children, _runner);
-        _intake = new RequestIntake(_shard, validator, _routing, _runner, _buckets);
+        _intake = new RequestIntake(_shard, validator, _routing, _runner, _buckets, children);
     }
 
     public static Props Props(RequestContext context, RequestCapacity capacity, Coordinators all, int number) =>

@@ -49,6 +49,16 @@ internal sealed class LeaderRouting
 
     public RequestRouter Router { get; }
 
+    /// <summary>Returns a copy of a request that must start by a time, and finish within a budget.</summary>
+    public static ClientProtocol.ILeaderRequest Timed(ClientProtocol.IClientRequest request, TimeSpan startBy, TimeSpan budget) =>
+        request switch
+        {
+            ClientProtocol.Put put => put with { Budget = budget, StartBy = startBy },
+            ClientProtocol.RunCommand command => command with { Budget = budget, StartBy = startBy },
+            ClientProtocol.StrongKeyRequest strong => strong with { Budget = budget, StartBy = startBy },
+            _ => throw new UnreachableException(),
+        };
+
     /// <summary>Runs a request here, or sends it one step closer to the node that will.</summary>
     public void Route(in RequestEnvelope envelope)
     {
@@ -86,14 +96,7 @@ internal sealed class LeaderRouting
             Route(envelope);
             return;
         }
-        ClientProtocol.IClientRequest timed = envelope.Request switch
-        {
-            ClientProtocol.Put put => put with { Budget = budget, StartBy = startBy },
-            ClientProtocol.RunCommand command => command with { Budget = budget, StartBy = startBy },
-            ClientProtocol.StrongKeyRequest strong => strong with { Budget = budget, StartBy = startBy },
-            _ => throw new UnreachableException(),
-        };
-        Route(envelope with { Request = timed });
+        Route(envelope with { Request = Timed(envelope.Request, startBy, budget) });
     }
 
     /// <summary>Runs a router's attempt if this node is the leader of its term, or relays it to that leader.</summary>

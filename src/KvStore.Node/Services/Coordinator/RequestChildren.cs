@@ -1,5 +1,6 @@
 using Akka.Actor;
 using KvStore.Node.Calls;
+using KvStore.Node.Pauses;
 
 namespace KvStore.Node.Coordinator;
 
@@ -16,10 +17,12 @@ internal sealed class RequestChildren(RequestContext context, RequestCapacity sl
     }
 
     /// <summary>Delays a request until the ring allows it. It forgets its term, and is then routed anew.</summary>
-    public void Hold(in RequestEnvelope envelope)
+    /// <param name="envelope">The request.</param>
+    /// <param name="pause">A pause whose end it must also await.</param>
+    public void Hold(in RequestEnvelope envelope, WritePause? pause = null)
     {
         slots.Take();
         var unrouted = new RequestEnvelope(envelope.Request, envelope.Origin, envelope.ReplyTo);
-        coordinator.ActorOf(WaitingRequest.Props(context, unrouted), $"waiting-{++_started}");
+        coordinator.ActorOf(WaitingRequest.Props(context, unrouted, pause), $"waiting-{++_started}");
     }
 }

@@ -3,6 +3,7 @@ using KvStore.Core.Calls;
 using KvStore.Core.Identity;
 using KvStore.Core.PartitionLogs;
 using KvStore.Node.Calls;
+using KvStore.Node.Pauses;
 using KvStore.Node.Routing;
 using KvStore.Node.Transactions;
 using KvStore.Wire;
@@ -15,9 +16,11 @@ namespace KvStore.Node.Coordinator;
 /// <para>Invariant: no client changes an internal bucket, or sends a command that is only for nodes.</para>
 /// </summary>
 internal sealed class RequestIntake(
-    CoordinatorShard shard, RequestValidator validator, LeaderRouting routing, RequestRunner runner, BucketRequests buckets)
+    CoordinatorShard shard, RequestValidator validator, LeaderRouting routing, RequestRunner runner, BucketRequests buckets,
+    RequestChildren children)
 {
     private readonly RequestContext _context = shard.Context;
+    private readonly WriteGate.Entrance _entrance = shard.Context.Writes.NewEntrance();
 
     /// <summary>A read needs no leader, so it runs on the node that has received it.</summary>
     public void OnGet(in RequestEnvelope envelope, bool hasWaited = false)
@@ -30,26 +33,14 @@ internal sealed class RequestIntake(
     public void OnLeaderRequest(ClientProtocol.ILeaderRequest request, RequestOrigin origin, IActorRef sender)
     {
         var envelope = new RequestEnvelope(request, origin, sender);
-        var command = request as ClientProtocol.RunCommand;
 
         // The node at which the client is connected has checked a forwarded request, and explains its refusal.
-        if (!origin.HasNodeRights)
-        {
-            if (SiteIsolation.RefusalOf(_context, request) is { } isolation)
-            {
-                envelope.Reply(ClientProtocol.BadRequest.Temporary(request.Request, isolation));
-                return;
-            }
-            if (command is not null && WhyOnlyForNodes(command) is { } refusal)
-            {
-                envelope.Refuse(refusal);
-                return;
-            }
-        }
-
-        if (command is { Kind: InvocationKind.Spanning }) ClientTransaction.Start(envelope, _context);
-        else if (origin.HasNodeRights) routing.Route(envelope);
-        else routing.Route(envelope with { Client = ExplainedRefusal.For(sender, _context, request) });
+        if (origin.HasNodeRights) Start(envelope);
+        else if (SiteIsolation.RefusalOf(_context, request) is { } isolation)
+            envelope.Reply(ClientProtocol.BadRequest.Temporary(request.Request, isolation));
+        else if (request is ClientProtocol.RunCommand command && WhyOnlyForNodes(command) is { } refusal)
+            envelope.Refuse(refusal);
+        else StartUnlessPaused(request, envelope);
     }
 
     public void OnInternal(InternalCommand own, IActorRef sender)
@@ -74,7 +65,7 @@ internal sealed class RequestIntake(
         else OnGet(envelope with { Request = (ClientProtocol.Get)envelope.Request with { Budget = budget } }, hasWaited: true);
     }
 
-    /// <summary>Repeats a request that has waited for a ring.</summary>
+    /// <summary>Repeats a request that has waited for a ring, or for the end of a pause.</summary>
     public void OnResumed(WaitingRequest.Resumed resumed)
     {
         var (envelope, budget) = resumed;
@@ -85,6 +76,10 @@ internal sealed class RequestIntake(
                 break;
             case ClientProtocol.ListKeys list:
                 buckets.OnList(envelope with { Request = list with { Budget = budget } });
+                break;
+            case ClientProtocol.ILeaderRequest request when resumed.NeedsPass:
+                var timed = LeaderRouting.Timed(request, request.StartBy ?? shard.Now + budget, budget);
+                StartUnlessPaused(timed, envelope with { Request = timed });
                 break;
             case ClientProtocol.ILeaderRequest request:
                 routing.RouteWithin(envelope, request.StartBy ?? shard.Now + budget, budget);
@@ -99,5 +94,24 @@ internal sealed class RequestIntake(
         var isInternalKind = command.Kind is InvocationKind.TransactionStep or InvocationKind.Evict
             || (command.Kind == InvocationKind.Rows && !RowRequest.IsOpenToClients(command.Invocation));
         return isInternalKind ? "The command is damaged. Nothing was done." : null;
+    }
+
+    private void StartUnlessPaused(ClientProtocol.ILeaderRequest request, in RequestEnvelope envelope)
+    {
+        var pass = new WritePass(request.Key.Bucket, shard.Now + request.Budget);
+        if (_entrance.Enter(pass, request, shard.Now) is { } pause)
+        {
+            if (shard.Slots.IsFull) envelope.RefuseAsBusy();
+            else children.Hold(envelope, pause);
+            return;
+        }
+        Start(envelope with { Client = pass.EndingWithReplyTo(ExplainedRefusal.For(envelope.Client, _context, request)) });
+    }
+
+    private void Start(in RequestEnvelope envelope)
+    {
+        if (envelope.Request is ClientProtocol.RunCommand { Kind: InvocationKind.Spanning })
+            ClientTransaction.Start(envelope, _context);
+        else routing.Route(envelope);
     }
 }

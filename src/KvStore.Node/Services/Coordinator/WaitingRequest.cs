@@ -1,16 +1,19 @@
 using Akka.Actor;
+using Akka.Event;
 using KvStore.Core.Buckets;
+using KvStore.Core.PartitionLogs;
 using KvStore.Core.Placement;
 using KvStore.Node.Actors;
 using KvStore.Node.Calls;
 using KvStore.Node.Membership;
+using KvStore.Node.Pauses;
 using KvStore.Wire;
 
 namespace KvStore.Node.Coordinator;
 
 /// <summary>
-/// Holds one request while its bucket is paused (<see cref="BucketRenewal"/>). A child of the coordinator. It returns the request
-/// to the coordinator when it may run, or else refuses it.
+/// Holds one request while its bucket is paused, by a <see cref="BucketRenewal"/> or a <see cref="WritePause"/>. A child of the
+/// coordinator. It returns the request to the coordinator when it may run, or else refuses it.
 /// </summary>
 internal sealed class WaitingRequest : ReceiveActor, IWithTimers
 {
@@ -21,18 +24,27 @@ internal sealed class WaitingRequest : ReceiveActor, IWithTimers
     private readonly ClientProtocol.IClientRequest _request;
     private readonly RequestEnvelope _envelope;
     private readonly BucketDefinition? _bucket;
+    private readonly WritePause? _pause;
     private readonly TimeSpan _began = Now;
+    private bool _awaitsPause;
 
-    public WaitingRequest(RequestContext context, RequestEnvelope envelope)
+    public WaitingRequest(RequestContext context, RequestEnvelope envelope, WritePause? pause)
     {
+        _pause = pause;
+        _awaitsPause = pause is not null;
         _context = context;
         _envelope = envelope;
         _request = envelope.Request;
         _bucket = context.Ring.Buckets.Find(_request.Key.Bucket);
         Receive<CurrentRing.RingChanged>(_ => ResumeIfAllowed());
+        Receive<PauseEnded>(_ =>
+        {
+            _awaitsPause = false;
+            ResumeIfAllowed();
+        });
         Receive<ReceiveTimeout>(_ =>
         {
-            envelope.Reply(StillPaused());
+            envelope.Reply(_awaitsPause ? StillListing() : StillPaused());
             Context.Stop(Self);
         });
     }
@@ -41,13 +53,15 @@ internal sealed class WaitingRequest : ReceiveActor, IWithTimers
 
     private static TimeSpan Now => Context.System.Scheduler.MonotonicClock;
 
-    public static Props Props(RequestContext context, RequestEnvelope envelope) =>
-        LocalProps.Of(() => new WaitingRequest(context, envelope));
+    public static Props Props(RequestContext context, RequestEnvelope envelope, WritePause? pause) =>
+        LocalProps.Of(() => new WaitingRequest(context, envelope, pause));
 
     protected override void PreStart()
     {
         Context.System.EventStream.Subscribe(Self, typeof(CurrentRing.RingChanged));
         Timers.StartSingleTimer(nameof(ReceiveTimeout), ReceiveTimeout.Instance, _request.Budget * ShareOfBudget);
+        var self = Self;
+        _pause?.WhenEnded(() => self.Tell(new PauseEnded(), ActorRefs.NoSender));
         ResumeIfAllowed();
     }
 
@@ -59,10 +73,10 @@ internal sealed class WaitingRequest : ReceiveActor, IWithTimers
 
     private void ResumeIfAllowed()
     {
-        if (_context.Ring.Pauses(_request.Key.Bucket)) return;
-        var rest = _request.Budget - (Now - _began);
+        if (_awaitsPause || _context.Ring.Pauses(_request.Key.Bucket)) return;
+        var rest = Times.Longest(_request.Budget - (Now - _began), TimeSpan.Zero);
         if (IsForFormerPolicy()) _envelope.Reply(PolicyChanged());
-        else Context.Parent.Tell(new Resumed(_envelope, rest > TimeSpan.Zero ? rest : TimeSpan.Zero));
+        else Context.Parent.Tell(new Resumed(_envelope, rest) { NeedsPass = _pause is not null });
         Context.Stop(Self);
     }
 
@@ -79,9 +93,18 @@ internal sealed class WaitingRequest : ReceiveActor, IWithTimers
         $"Bucket '{_request.Key.Bucket}' is paused while its settings change; nothing was done. Try again. "
         + "If this lasts, check that a majority of the nodes is up.");
 
+    private ClientProtocol.BadRequest StillListing() =>
+        ClientProtocol.BadRequest.Temporary(_request.Request, WritePause.RefusalIn(_request.Key.Bucket));
+
     private ClientProtocol.BadRequest PolicyChanged() => ClientProtocol.BadRequest.Temporary(
         _request.Request, $"Bucket '{_request.Key.Bucket}' has just got another policy; nothing was done. Try again.");
 
     /// <summary>A request that may run now, with its remaining budget.</summary>
-    public sealed record Resumed(RequestEnvelope Envelope, TimeSpan Budget) : ILocalMessage;
+    public sealed record Resumed(RequestEnvelope Envelope, TimeSpan Budget) : ILocalMessage
+    {
+        /// <summary>Whether it has yet to pass the <see cref="WriteGate"/>.</summary>
+        public bool NeedsPass { get; init; }
+    }
+
+    private sealed record PauseEnded : ILocalMessage, IDeadLetterSuppression;
 }
