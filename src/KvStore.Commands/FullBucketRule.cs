@@ -29,6 +29,7 @@ internal static class FullBucketRule
     public static bool NeedsRoom(ParsedCommand command, Invocation invocation, bool scriptNeedsRoom = false) => command switch
     {
         Transaction all => all.Commands.Any(step => NeedsRoom(step.Command, step.Invocation, scriptNeedsRoom)),
+        CommandSequence sequence => sequence.Commands.Any(step => NeedsRoom(step.Command, step.Invocation)),
         RestrictedCommand restricted => NeedsRoom(restricted.Inner, restricted.Invocation, scriptNeedsRoom),
         RunScript => scriptNeedsRoom,
         _ => command.MayStoreValue && !IsExempt(invocation),

@@ -11,7 +11,11 @@ internal static class KeyUseRule
         name is "EXISTS" or "TYPE" or "TTL" or "PTTL" or "EXPIRETIME" or "PEXPIRETIME" or "OBJECT" or "MEMORY"
             or ExportPage.Command or ExportPage.IdCommand or ReadMark.Name;
 
-    /// <summary>A transaction uses all its keys, unless it only inspects them.</summary>
-    public static bool IsInspection(ParsedCommand command, string name) =>
-        command is Transaction all ? all.Commands.All(step => IsInspection(step.Invocation.Name)) : IsInspection(name);
+    /// <summary>A transaction or a sequence uses all its keys, unless it only inspects them.</summary>
+    public static bool IsInspection(ParsedCommand command, string name) => command switch
+    {
+        Transaction all => all.Commands.All(step => IsInspection(step.Invocation.Name)),
+        CommandSequence sequence => sequence.Commands.All(step => IsInspection(step.Invocation.Name)),
+        _ => IsInspection(name),
+    };
 }

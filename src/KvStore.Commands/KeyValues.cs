@@ -26,6 +26,7 @@ internal sealed class KeyValues
     private readonly Dictionary<ReadOnlyMemory<byte>, (KeyValue Held, bool IsChanged)> _keys = new(BytesComparer.Instance);
     private KeyValues? _parent;
     private CommandEffects? _effects;
+    private bool _isSeparateChange;
 
     /// <summary>Shared with all drafts.</summary>
     public UndeclaredKeys Undeclared { get => field ??= new UndeclaredKeys(); init; }
@@ -99,9 +100,10 @@ internal sealed class KeyValues
     private Reply RunAndRecord(ParsedCommand command, Invocation invocation, CommandContext at)
     {
         if (command is ScatterCommand scatter) return Run(scatter, at);
-        if (!at.RecordsChanges || command.IsRead || command is Transaction or RunScript or RestrictedCommand)
+        var containsCommands = command is Transaction or CommandSequence or RunScript or RestrictedCommand;
+        if (!at.RecordsChanges || command.IsRead || containsCommands)
             return Execute(command, invocation, at);
-        var draft = Draft();
+        var draft = Draft(_isSeparateChange);
         var reply = draft.Execute(command, invocation, at);
         KeyTransition[] changes =
         [
@@ -166,12 +168,22 @@ internal sealed class KeyValues
             Work.Hold(put.Value.Length - (isChanged ? current.Bytes.Length : 0));
         }
         if (change is not Change.Delete) Listings?.OnWritten(key);
-        _keys[key] = (change.After(current) with { Version = isChanged ? current.Version : current.NextVersion }, true);
+        var keepsVersion = isChanged && !_isSeparateChange;
+        _keys[key] = (change.After(current) with { Version = keepsVersion ? current.Version : current.NextVersion }, true);
     }
 
     /// <summary>Returns a view for work that may be aborted. Its changes take effect only after <see cref="Keep"/>.</summary>
-    internal KeyValues Draft() =>
-        new() { _parent = this, Effort = Effort, Work = Work, Undeclared = Undeclared, Source = Source, Listings = Listings };
+    /// <param name="isSeparateChange">Whether it is for one command, whose change gets a version of its own.</param>
+    internal KeyValues Draft(bool isSeparateChange = false) => new()
+    {
+        _parent = this,
+        _isSeparateChange = isSeparateChange,
+        Effort = Effort,
+        Work = Work,
+        Undeclared = Undeclared,
+        Source = Source,
+        Listings = Listings,
+    };
 
     internal void Keep(KeyValues draft)
     {

@@ -28,7 +28,8 @@ internal sealed class ReplyCollector
         return (_bytes += SizeOf(reply)) <= CommandLimits.MaxAtomicBytes;
     }
 
-    private static long SizeOf(Reply reply) => ItemSize + reply switch
+    /// <summary>Returns a bound on the size of an encoded reply.</summary>
+    public static long SizeOf(Reply reply) => ItemSize + reply switch
     {
         Reply.Bytes bytes => bytes.Value.Length,
         Reply.Status status => Encoding.UTF8.GetByteCount(status.Word),

@@ -100,11 +100,12 @@ internal static class CommandRights
     /// <summary>
     /// A client's own <see cref="RestrictedCommand"/> would replace its rights. An invalid step might be valid for a leader of a
     /// later release. A <see cref="PatchKey"/> writes cells without the checks of their commands. A script that lists
-    /// its reads would escape the rules for its own command.
+    /// its reads would escape the rules for its own command, and a <see cref="CommandSequence"/> those for its commands.
     /// </summary>
     private static Role RoleOf(ParsedCommand command) => command switch
     {
         RestrictedCommand or PatchKey or Transaction { HasInvalidStep: true } or RunScript { ListsReads: true } => Role.Admin,
+        CommandSequence => Role.Admin,
         Transaction transaction => transaction.Commands.Select(step => RoleOf(step.Command)).DefaultIfEmpty(Role.Read).Max(),
         ScatterCommand scatter => CommandTable.TryParse(scatter.Parts.First(), out var part, out _) ? RoleOf(part) : Role.Admin,
         RunScript or { IsRead: true } => Role.Read,

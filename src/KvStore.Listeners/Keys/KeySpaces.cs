@@ -26,6 +26,8 @@ internal sealed class KeySpaces(KeyValueGateway gateway, BucketChanges changes, 
     /// <summary>Runs commands atomically on several keys.</summary>
     internal MultiKeyRunner Together => _together ?? LazyInitializer.EnsureInitialized(ref _together, NewRunner);
 
+    internal SequenceRunner Sequences { get; } = new(gateway, ring);
+
     internal KeyUpdates Updates { get; } = new(gateway, ring);
 
     internal KeyCounting Counting { get; } = new(gateway.Coordinator, ring, gateway.Time);

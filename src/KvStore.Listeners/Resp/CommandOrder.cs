@@ -58,6 +58,17 @@ internal sealed class CommandOrder
         }
     }
 
+    /// <summary>Like <see cref="Add"/> for one key.</summary>
+    /// <param name="command">The command.</param>
+    /// <param name="key">Its key.</param>
+    /// <param name="previous">The unfinished command on the key, if the new one need follow no other; otherwise null.</param>
+    public Task? AddOnKey(PipelinedCommand command, KeyHash key, out PipelinedCommand? previous)
+    {
+        var isTagFree = _lastOfTag.Count == 0 || _lastOfTag.GetValueOrDefault(key.Tag) is not { IsFinished: false };
+        previous = isTagFree && _lastOfKey.GetValueOrDefault(key.Key).Command is { IsFinished: false } last ? last : null;
+        return Add(command, [key], usesWholeTags: false);
+    }
+
     /// <summary>Adds a command that follows all earlier commands on keys, and precedes all later ones.</summary>
     /// <param name="command">The command.</param>
     /// <param name="overlaps">Whether it may start while the previous one runs, if that overlaps too. It must end later.</param>

@@ -1,4 +1,5 @@
 using System.Net.Sockets;
+using KvStore.Listeners.Keys;
 using KvStore.Node.Overload;
 using KvStore.Transport.Loop;
 using Microsoft.AspNetCore.Connections;
@@ -28,6 +29,9 @@ internal sealed class ConnectionTurns(AdmissionGate? gate, IWorkQueue queue, Soc
     private int _slots;
     private bool _isSingle, _isShort, _isRefused;
 
+    /// <summary>Null if each command has a request of its own.</summary>
+    public SequenceRunner? Sequences { get; init; }
+
     /// <summary>Reports new input, and whether all earlier commands have been answered.</summary>
     public void OnRead(long bytes, bool isIdle)
     {
@@ -53,6 +57,41 @@ internal sealed class ConnectionTurns(AdmissionGate? gate, IWorkQueue queue, Soc
         else if (MayStart(cost, _isSingle) || TryUseTurn(cost)) command.Execute(info, request);
         else return StartInTurn(command, info, request, cost);
         return new(true);
+    }
+
+    /// <summary>Starts a command on one key after an earlier one, together with others that wait for that.</summary>
+    /// <param name="command">The command.</param>
+    /// <param name="info">Its definition.</param>
+    /// <param name="request">Its arguments.</param>
+    /// <param name="earlier">The end of the commands that it must follow.</param>
+    /// <param name="others">The waiting commands, of which the last is the only one that it must follow; or null.</param>
+    /// <returns>False if it must use <see cref="Start"/>.</returns>
+    public bool TryStartWith(
+        PipelinedCommand command, RespCommandInfo info, in RespRequest request, Task earlier, WaitingCommands? others)
+    {
+        if (_isRefused || Sequences is null) return false;
+        if (others?.TryAdd(command, info, request) == true)
+        {
+            command.WaitsWith = others;
+            return true;
+        }
+        command.WaitsWith = new WaitingCommands(Sequences, this, request.Session.Runtime.Time);
+        command.WaitsWith.TryAdd(command, info, request);
+        _ = command.WaitsWith.RunAfter(earlier, _isSingle);
+        return true;
+    }
+
+    /// <summary>Waits until a command that has waited for others may start. Returns false if it has been ended instead.</summary>
+    public async ValueTask<bool> AwaitTurn(PipelinedCommand command, RespRequest request, int cost, bool isSingle)
+    {
+        if (request.Cancelled.IsCancellationRequested)
+        {
+            command.OnFailure(new OperationCanceledException(request.Cancelled));
+            return false;
+        }
+        if (gate is null || MayStart(cost, isSingle)) return true;
+        var slots = await gate.Wait(cost, cost, gate.LongWait, queue);
+        return !EndIfGone(command, request) && !EndIfRefused(command, request, slots);
     }
 
     private static void Refuse(PipelinedCommand command)
@@ -83,28 +122,34 @@ internal sealed class ConnectionTurns(AdmissionGate? gate, IWorkQueue queue, Soc
         var slots = await gate!.Wait(cost, _isSingle ? cost : MaxCost, gate.LongWait, queue);
         // The commands that were read with this one have waited as long.
         (_slots, _isRefused) = (slots - cost, slots == 0);
-        return TryResume(command, info, request, slots) ? true : throw Reset();
+        if (EndIfGone(command, request)) throw Reset();
+        if (!EndIfRefused(command, request, slots)) command.Execute(info, request);
+        return true;
     }
 
     private async Task StartAfter(
         Task earlier, PipelinedCommand command, RespCommandInfo info, RespRequest request, int cost, bool isSingle)
     {
         await earlier;
-        if (request.Cancelled.IsCancellationRequested) command.OnFailure(new OperationCanceledException(request.Cancelled));
-        else if (MayStart(cost, isSingle)) command.Execute(info, request);
-        else TryResume(command, info, request, await gate!.Wait(cost, cost, gate.LongWait, queue));
+        if (await AwaitTurn(command, request, cost, isSingle)) command.Execute(info, request);
     }
 
-    /// <summary>Starts or ends a command that has waited. Returns false if its connection is gone.</summary>
-    private bool TryResume(PipelinedCommand command, RespCommandInfo info, in RespRequest request, int slots)
+    /// <summary>Ends a command that has waited for its turn if its connection is gone, and returns whether it has.</summary>
+    private bool EndIfGone(PipelinedCommand command, in RespRequest request)
     {
         var isGone = request.Cancelled.IsCancellationRequested || IsReset();
         if (isGone) command.OnFailure(Reset());
+        return isGone;
+    }
+
+    /// <summary>Ends a command that has waited for its turn in vain, and returns whether it has.</summary>
+    private static bool EndIfRefused(PipelinedCommand command, in RespRequest request, int slots)
+    {
         // It would take an element that no client receives.
-        else if (request.Blocking is { Interrupted.IsCompleted: true } blocking) command.Finish(blocking.GiveUp(Busy));
+        if (request.Blocking is { Interrupted.IsCompleted: true } blocking) command.Finish(blocking.GiveUp(Busy));
         else if (slots == 0) Refuse(command);
-        else command.Execute(info, request);
-        return !isGone;
+        else return false;
+        return true;
     }
 
     private static ConnectionAbortedException Reset() => new("The client has disconnected while its commands waited.");

@@ -51,6 +51,9 @@ internal sealed class PipelinedCommand(RespPipeline pipeline, string name, RespV
     /// <inheritdoc cref="RespRequest.Origin"/>
     public CommandOrigin? Origin { get; set; }
 
+    /// <summary>The commands with which it waits for an earlier one on its key, or null. Only the reader uses it.</summary>
+    public WaitingCommands? WaitsWith { get; set; }
+
     /// <summary>The connection's next command, once it has arrived.</summary>
     public PipelinedCommand? Next
     {

@@ -21,6 +21,12 @@ internal sealed record RespCommandInfo : CommandMetadata
     public Func<RespRequest, IKeyCaller, bool>? TryStart { get; init; }
 
     /// <summary>
+    /// Whether, at this moment, the command needs no more than its key's leader, and so can be sent with other
+    /// <see cref="WaitingCommands"/>. It is set wherever <see cref="TryStart"/> is.
+    /// </summary>
+    public Func<RespRequest, bool>? MayShareRequest { get; init; }
+
+    /// <summary>
     /// Builds the invocation that is sent to the leader in a transaction; null if the command cannot run there.
     /// </summary>
     public Func<RespRequest, ValueTask<Outcome<Invocation>>>? Resolve { get; init; }

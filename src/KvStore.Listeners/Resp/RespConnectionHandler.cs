@@ -109,7 +109,7 @@ internal sealed class RespConnectionHandler(RespListener listener, RespLimits li
         var gateway = listener.Spaces.Gateway;
         var pipeline = new RespPipeline(listener.Commands, session, output, limits, memory, metrics, gateway.Queue)
         {
-            Turns = new ConnectionTurns(gateway.Admission, gateway.Queue, socket),
+            Turns = new ConnectionTurns(gateway.Admission, gateway.Queue, socket) { Sequences = listener.Spaces.Sequences },
             Outcomes = gateway.Requests.Resp,
         };
         var replies = pipeline.WriteReplies(gone.Token);

@@ -23,7 +23,7 @@ namespace KvStore.Listeners.Resp;
 /// Invariants:
 /// <list type="number">
 /// <item>A command sees the connection's earlier writes: it starts after every earlier command that shares a key with it has
-/// finished (<see cref="CommandOrder"/>).</item>
+/// finished (<see cref="CommandOrder"/>), or follows it in one request (<see cref="WaitingCommands"/>).</item>
 /// <item>A command that changes the session runs alone.</item>
 /// <item>At most <see cref="RespLimits.MaxInFlight"/> commands are in flight, and a large command starts after all earlier ones
 /// have finished.</item>
@@ -52,7 +52,7 @@ internal sealed class RespPipeline(
     /// <summary>The memory overhead of each unfinished command or unsent reply.</summary>
     private const int CommandSize = 256;
 
-    /// <summary>Commands that wait for each other run one by one, and a node that stops must finish them all.</summary>
+    /// <summary>Commands that wait for each other may run one by one, and a node that stops must finish them all.</summary>
     private const int SlotsOfDependent = 8;
 
     private static readonly RequestTally Uncounted = new PortRequests().Resp;
@@ -277,14 +277,19 @@ internal sealed class RespPipeline(
         if (info.Pushes != PushEffect.None) return ChangePushes(next, info, request);
         if (info.Has(CommandFlags.ChangesSession)) return ChangeSession(next, info, request);
         Enqueue(next);
-        var earlier = info.IsOrderedByFirstArgument && argumentBytes <= LargeBytes
-            ? _order.Add(next, [CommandOrder.HashOf(command.Arguments[0].Span)], usesWholeTags: false)
+        PipelinedCommand? previous = null;
+        var isOnOneKey = info.IsOrderedByFirstArgument && argumentBytes <= LargeBytes;
+        var earlier = isOnOneKey
+            ? _order.AddOnKey(next, CommandOrder.HashOf(command.Arguments[0].Span), out previous)
             : EarlierOf(next, info, request, argumentBytes);
         if (earlier is not null && next.Slots < SlotsOfDependent)
         {
             memory.ChangeSlots(SlotsOfDependent - next.Slots);
             next.Slots = SlotsOfDependent;
         }
+        var mayShare = isOnOneKey && info.MayShareRequest is not null;
+        if (mayShare && earlier is not null && Turns.TryStartWith(next, info, request, earlier, previous?.WaitsWith))
+            return new(true);
         var keys = Math.Max(admitted.Keys, admitted.Slots > 1 || request.Blocking is not null ? 1 : 0);
         var started = Turns.Start(next, info, request, keys, earlier);
         if (!started.IsCompleted) EndRun();

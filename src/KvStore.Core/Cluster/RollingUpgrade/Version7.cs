@@ -37,6 +37,9 @@ internal static class Version7
     /// <summary>Whether the nodes pause the writes that could change what a script lists.</summary>
     public static bool PausesWrites(int level) => IsReached(level);
 
+    /// <summary>Whether a connection's consecutive commands on one key can share a request.</summary>
+    public static bool RunsSequences(int level) => IsReached(level);
+
     /// <summary>Whether a journal's requests can carry the fence of their writer.</summary>
     public static bool FencesWriters(int level) => IsReached(level);
 

@@ -18,7 +18,7 @@ internal sealed class KeyAccess(KeySpaces spaces)
         where !definition.Has(CommandFlags.Internal)
         let command = new RespCommandInfo(definition, Run) { Resolve = AsSent }
         from offered in command.Name == RestoreCommands.Restore ? RestoreCommands.All(command, this)
-            : definition.Keys == KeyPositions.One ? [command with { TryStart = StarterOf(definition) }]
+            : definition.Keys == KeyPositions.One ? [command with { TryStart = StarterOf(definition), MayShareRequest = IsUse }]
             : [command]
         select offered;
 
@@ -77,6 +77,9 @@ internal sealed class KeyAccess(KeySpaces spaces)
     }
 
     public RespReply.Error? TooLarge(long bytes) => RespArguments.TooLarge(bytes, spaces.Gateway.MaxValueBytes);
+
+    /// <summary>A shared request counts as a use of its key, which CLIENT NO-TOUCH forbids.</summary>
+    private static bool IsUse(RespRequest request) => !request.Session.NoTouch;
 
     private static CommandOrigin? OriginOf(RespRequest request)
     {

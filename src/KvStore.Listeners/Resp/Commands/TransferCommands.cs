@@ -15,7 +15,7 @@ internal sealed class TransferCommands(KeyAccess keys)
     /// <summary>MULTI refuses MOVE when it is queued, so that the other commands do not run without it.</summary>
     public RespCommandInfo Extend(RespCommandInfo command) => command.Name switch
     {
-        "MOVE" => command with { Execute = Run, TryStart = null, Resolve = null },
+        "MOVE" => command with { Execute = Run, TryStart = null, MayShareRequest = null, Resolve = null },
         "COPY" => command with { Execute = Run },
         _ => command,
     };

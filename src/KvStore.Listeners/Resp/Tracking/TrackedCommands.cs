@@ -22,6 +22,9 @@ internal sealed class TrackedCommands(TrackingTable table, KeyAccess access)
             TryStart = tryStart is null
                 ? null
                 : (request, caller) => !(table.IsInUse && IsInvolved(command, request)) && tryStart(request, caller),
+            MayShareRequest = command.MayShareRequest is { } mayShare
+                ? request => !(table.IsInUse && IsInvolved(command, request)) && mayShare(request)
+                : null,
         };
     }
 

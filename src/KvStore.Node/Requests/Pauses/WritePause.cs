@@ -1,4 +1,5 @@
 using KvStore.Commands;
+using KvStore.Commands.Transactions;
 using KvStore.Core.Identity;
 using KvStore.Core.StrongCalls;
 using KvStore.Node.Calls;
@@ -69,7 +70,7 @@ internal sealed class WritePause(BucketName bucket)
         if (InternalBuckets.OnlyReads(received.Command)) return false;
 
         // A command on several keys may be a script, which can use keys that it has not declared.
-        return received.Command is not KeyCommand || Matches(request.Key.Key);
+        return received.Command is not (KeyCommand or CommandSequence) || Matches(request.Key.Key);
     }
 
     private bool Matches(Key key) => Array.Exists(_patterns, pattern => GlobPattern.Matches(pattern.Span, key.Span));
