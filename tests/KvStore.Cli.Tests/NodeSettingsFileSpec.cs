@@ -36,7 +36,42 @@ public sealed class NodeSettingsFileSpec : IDisposable
         Assert.EndsWith(Password, File.ReadAllText(_file), StringComparison.Ordinal);
     }
 
+    [Fact]
+    public void A_joining_node_gets_the_added_settings_of_a_member()
+    {
+        File.AppendAllText(_file, Password);
+
+        _directory.WriteNodeFiles(_layout.WithJoiningNode("127.0.0.1:4053", out var joining, site: null));
+
+        Assert.EndsWith(Password, File.ReadAllText(_directory.ConfigFile(joining)), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void A_failed_write_leaves_the_file_as_it_was()
+    {
+        File.AppendAllText(_file, Password);
+        var before = File.ReadAllText(_file);
+        Directory.CreateDirectory($"{_file}.{Environment.ProcessId}");
+
+        _directory.WriteNodeFiles(_layout);
+        Assert.ThrowsAny<SystemException>(() => _directory.WriteNodeFiles(_layout with { Policy = "lww" }));
+
+        Assert.Equal(before, File.ReadAllText(_file));
+    }
+
+    [Fact]
+    public void A_setting_that_was_added_to_the_file_of_an_earlier_release_is_kept()
+    {
+        var generated = File.ReadAllLines(_file)[1..^1];
+        File.WriteAllLines(_file, ["# Written by kv up. Every other setting has its default.", .. generated, Password.TrimEnd()]);
+
+        _directory.WriteNodeFiles(_layout);
+
+        Assert.EndsWith($"has the defaults.\n{Password}", File.ReadAllText(_file), StringComparison.Ordinal);
+    }
+
     [Theory]
+    [InlineData("# Written by kv up", "# Mine")]
     [InlineData("kv-store {", "kv-store {\n  listeners.resp.password = secret")]
     [InlineData("# Written", Password + "# Written")]
     [InlineData("# Add your", Password + "# Add my")]

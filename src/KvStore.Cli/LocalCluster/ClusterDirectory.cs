@@ -84,21 +84,10 @@ internal sealed class ClusterDirectory
         }
     }
 
-    /// <summary>Replaces the layout file atomically, so that it is complete for concurrent readers and on a full disk.</summary>
     public void Save(ClusterLayout cluster)
     {
         Directory.CreateDirectory(Path);
-        var next = $"{LayoutFile}.{Environment.ProcessId}";
-        try
-        {
-            File.WriteAllText(next, JsonSerializer.Serialize(cluster, Indented));
-            SharedFile.Replace(next, LayoutFile);
-        }
-        catch
-        {
-            File.Delete(next);
-            throw;
-        }
+        Replace(LayoutFile, JsonSerializer.Serialize(cluster, Indented));
     }
 
     /// <summary>Ends the playground's network partition, and reconnects all sites.</summary>
@@ -148,10 +137,14 @@ internal sealed class ClusterDirectory
         if (!Directory.Exists(Path)) Create();
         if (cluster.HasTls) MakeCertificates(cluster);
         NetworkOf(cluster)?.Write(NetworkFile);
+        var own = cluster.Active.ToDictionary(node => node.Index, node => NodeSettingsFile.OwnSettingsIn(ConfigFile(node)));
+
+        // A new node without the members' passwords would open the whole cluster.
+        var ofNewNodes = own.Values.FirstOrDefault(settings => !string.IsNullOrWhiteSpace(settings)) ?? "";
         foreach (var node in cluster.Active)
         {
             Directory.CreateDirectory(NodeFolder(node));
-            File.WriteAllText(ConfigFile(node), NodeSettingsFile.Updated(ConfigFile(node), ConfigOf(node, cluster)));
+            Replace(ConfigFile(node), NodeSettingsFile.TextOf(ConfigOf(node, cluster), own[node.Index] ?? ofNewNodes));
         }
     }
 
@@ -160,6 +153,30 @@ internal sealed class ClusterDirectory
     {
         WriteNodeFiles(cluster);
         File.Delete(RestorePlanFile);
+    }
+
+    /// <summary>Changes a file atomically, so that it is whole for other readers, after a crash and on a full disk.</summary>
+    private static void Replace(string path, string text)
+    {
+        var exists = File.Exists(path);
+        if (exists && SharedFile.ReadAllText(path) == text) return;
+        var next = $"{path}.{Environment.ProcessId}";
+        try
+        {
+            using (var file = File.Create(next))
+            {
+                // The user may have restricted a file that holds passwords.
+                if (exists && !OperatingSystem.IsWindows()) File.SetUnixFileMode(next, File.GetUnixFileMode(path));
+                file.Write(Encoding.UTF8.GetBytes(text));
+                file.Flush(flushToDisk: true);
+            }
+            SharedFile.Replace(next, path);
+        }
+        catch
+        {
+            File.Delete(next);
+            throw;
+        }
     }
 
     private LocalNode WithOwnProcess(LocalNode node)

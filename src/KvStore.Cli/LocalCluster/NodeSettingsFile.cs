@@ -10,25 +10,28 @@ namespace KvStore.Cli.LocalCluster;
 /// </summary>
 internal static class NodeSettingsFile
 {
-    private const string Header = "# Written by kv up, with the checksum ";
+    private const string Origin = "# Written by kv up", Header = $"{Origin}, with the checksum ";
     private const string Divider = "# Add your own settings below this line. hocon/reference.conf has the defaults.\n";
 
-    /// <summary>Returns the file's next content.</summary>
-    /// <param name="path">The file, which need not exist.</param>
+    /// <summary>The start of the last line that kv up wrote before the file had a checksum.</summary>
+    private const string LastGenerated = "\nakka.remote.dot-netty.tcp {";
+
     /// <param name="generated">The settings that follow from the cluster's layout.</param>
+    /// <param name="own">The user's settings.</param>
+    public static string TextOf(string generated, string own) => FirstPart(generated.ReplaceLineEndings("\n")) + Divider + own;
+
+    /// <summary>Returns the user's settings, or null if the file does not exist.</summary>
     /// <exception cref="CliException">The first part was edited.</exception>
-    public static string Updated(string path, string generated) =>
-        FirstPart(generated.ReplaceLineEndings("\n")) + Divider + OwnSettingsIn(path);
-
-    private static string OwnSettingsIn(string path)
+    public static string? OwnSettingsIn(string path)
     {
-        var text = File.Exists(path) ? File.ReadAllText(path).ReplaceLineEndings("\n") : "";
-
-        // A file without a checksum has no part for the user either.
-        if (!text.Contains(Header, StringComparison.Ordinal)) return "";
+        if (!File.Exists(path)) return null;
+        var text = File.ReadAllText(path).ReplaceLineEndings("\n");
         var parts = text.Split(Divider, count: 2);
         var generated = parts[0].Split('\n', count: 2)[^1];
         if (parts.Length == 2 && parts[0] == FirstPart(generated)) return parts[1];
+        var isOfEarlierRelease = text.StartsWith($"{Origin}.", StringComparison.Ordinal);
+        if (isOfEarlierRelease && text.Split(LastGenerated, count: 2) is [_, var rest])
+            return rest.Split('\n', count: 2).ElementAtOrDefault(1) ?? "";
         throw new CliException(
             ExitCode.Failed,
             $"{path} was edited in the part that kv up rewrites; no node was started. Undo the edit, and add the setting at the "
