@@ -71,9 +71,8 @@ internal sealed class RestoreReport(
     public void Done(Dictionary<BucketName, OutcomeCounts> outcomes, TimeSpan took)
     {
         var all = Sum(outcomes);
-        var gone = survey.Keys - survey.Unfinished - all.All;
-        var expired = gone > 0 ? $", {gone} expired meanwhile" : "";
-        var unfinished = survey.Unfinished > 0 ? $", {survey.Unfinished} incomplete in the backup" : "";
+        var expired = survey.Keys > all.All ? $", {survey.Keys - all.All} expired meanwhile" : "";
+        var unfinished = survey.Unfinished > 0 ? $", {survey.Unfinished} of them incomplete in the backup" : "";
         var withAccounts = accounts.IsDone ? ". The accounts and revoked certificates are restored" : "";
         End(
             "done", outcomes,

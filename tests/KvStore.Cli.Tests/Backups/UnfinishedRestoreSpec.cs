@@ -93,7 +93,7 @@ public sealed class UnfinishedRestoreSpec
 
         Assert.StartsWith("-TRYAGAIN", node.Ask("default", "SCARD tags"), StringComparison.Ordinal);
         Assert.Contains("only a part of the key", restore, StringComparison.Ordinal);
-        Assert.Contains("0 kept, 1 incomplete in the backup", restore, StringComparison.Ordinal);
+        Assert.Contains("1 restored, 0 replaced, 0 kept, 1 of them incomplete", restore, StringComparison.Ordinal);
         Assert.Contains("being restored or imported", export, StringComparison.Ordinal);
         Assert.False(File.Exists(node.PathOf("tags.jsonl")));
     }
