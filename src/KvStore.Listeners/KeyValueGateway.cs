@@ -133,8 +133,13 @@ internal sealed class KeyValueGateway(
     public ClientProtocol.Get Get(BucketKey key) => new(NextRequest(), key, settings.Timeouts.Request);
 
     /// <summary>Creates a write that replaces the key's content, whatever its type. A null value deletes.</summary>
-    public ClientProtocol.Put Put(BucketKey key, ReadOnlyMemory<byte>? value, long expiresAt = 0) =>
-        new(NextRequest(), key, value, settings.Timeouts.Request) { ReplacesObjects = true, ExpiresAt = expiresAt };
+    public ClientProtocol.Put Put(BucketKey key, ReadOnlyMemory<byte>? value, long expiresAt = 0, bool isRelative = false) =>
+        new(NextRequest(), key, value, settings.Timeouts.Request)
+        {
+            ReplacesObjects = true,
+            ExpiresAt = expiresAt,
+            HasRelativeExpiry = isRelative,
+        };
 
     public ClientProtocol.StrongKeyRequest Strong(BucketKey key, StrongOperation command) =>
         new(NextRequest(), key, command, settings.Timeouts.Request);

@@ -94,6 +94,9 @@ internal static class ClientProtocol
         /// <summary>The expiry time in milliseconds since 1970 (UTC); 0 for never.</summary>
         public long ExpiresAt { get; init; }
 
+        /// <summary>Whether its client has given a duration. Only a node's ports set it; it is not sent.</summary>
+        public bool HasRelativeExpiry { get; init; }
+
         /// <summary>Whether the reply includes the sealed causal context of the state after the write.</summary>
         public bool WantsContext { get; init; }
 
@@ -177,6 +180,9 @@ internal static class ClientProtocol
         /// Whether an earlier attempt with the same <paramref name="Request"/> may have made the change, or still may.
         /// </summary>
         public bool IsRepeat { get; init; }
+
+        /// <inheritdoc cref="Put.HasRelativeExpiry"/>
+        public bool HasRelativeExpiry { get; init; }
 
         /// <summary>The ring epoch under which the request was forwarded, as in <see cref="Put"/>.</summary>
         public RingEpoch ForwardedAtEpoch { get; init; }

@@ -68,7 +68,9 @@ internal sealed class ScriptListings(KeyListings listings, KeyCopies copies)
 
         bool Exists(ReadOnlyMemory<byte> key) => Known(key) is { } value && IsListed(value);
 
-        bool IsListed(KeyValue value) =>
-            value.Exists && !value.IsPast(at.ExpiryTime) && (filter.Only ?? value.Type) == value.Type;
+        bool IsListed(KeyValue value) => HasAnyValue(value, at.ExpiryTime) && (filter.Only ?? value.Type) == value.Type;
     }
+
+    /// <summary>Like a listing outside a script, this counts the siblings that an expired latest one hides.</summary>
+    private static bool HasAnyValue(KeyValue value, long now) => value.HasHiddenValue || (value.Exists && !value.IsPast(now));
 }

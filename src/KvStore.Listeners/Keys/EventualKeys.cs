@@ -46,7 +46,7 @@ internal sealed class EventualKeys(KeyValueGateway gateway, ConflictPolicy polic
             gateway.Send(key, invocation, new LeaderRequest(caller, command.IsRead), cancelled);
         else if (access == AccessMode.Reads)
             gateway.Send(isInspection ? Inspection(key) : gateway.Get(key), new ReadRequest(caller, this, command), cancelled);
-        else Write(key, command.Run(KeyValue.Nothing, gateway.CurrentContext()), caller, cancelled);
+        else Write(key, command, caller, cancelled);
     }
 
     /// <summary>Starts a SET without options, which needs no parsing. Returns false if it needs <see cref="Start"/>.</summary>
@@ -61,13 +61,16 @@ internal sealed class EventualKeys(KeyValueGateway gateway, ConflictPolicy polic
 
     private ClientProtocol.Get Inspection(BucketKey key) => gateway.Get(key) with { IsInspection = true };
 
-    private void Write(BucketKey key, Decision decision, IKeyCaller caller, CancellationToken cancelled)
+    private void Write(BucketKey key, KeyCommand command, IKeyCaller caller, CancellationToken cancelled)
     {
+        var decision = command.Run(KeyValue.Nothing, gateway.CurrentContext());
         if (decision.Change?.After(KeyValue.Nothing) is not { } after)
+        {
             caller.OnOutcome(decision.Answer, gateway.Time.GetTimestamp());
-        else
-            gateway.Send(
-                gateway.Put(key, after.BytesOrNull, after.ExpiresAt), new WriteRequest(caller, decision.Answer), cancelled);
+            return;
+        }
+        var put = gateway.Put(key, after.BytesOrNull, after.ExpiresAt, isRelative: command is Set { Expiry.IsRelative: true });
+        gateway.Send(put, new WriteRequest(caller, decision.Answer), cancelled);
     }
 
     private Reply Evaluate(KeyCommand read, SiblingSet state, ref ReplyTime time)

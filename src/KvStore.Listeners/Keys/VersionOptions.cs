@@ -28,6 +28,9 @@ internal sealed record VersionOptions(BucketDefinition Bucket)
     /// <summary>The expiry in milliseconds since 1970; 0 for none.</summary>
     public long ExpiresAt { get; init; }
 
+    /// <summary>Whether the client has given the expiry as a duration.</summary>
+    public bool HasRelativeExpiry { get; init; }
+
     /// <summary>Whether every later read must see what this read returns.</summary>
     public bool IsMonotonic { get; init; }
 

@@ -46,6 +46,7 @@ internal sealed class VersionedKeys(KeyValueGateway gateway)
             Mode = options.Overwrites ? WriteMode.Overwrite : WriteMode.WithContext,
             Context = options.Context,
             ExpiresAt = options.ExpiresAt,
+            HasRelativeExpiry = options.HasRelativeExpiry,
             WantsContext = true,
             ReplacesObjects = false,
         };
@@ -68,7 +69,7 @@ internal sealed class VersionedKeys(KeyValueGateway gateway)
     private async Task<Outcome<Versions>> Do(
         BucketKey key, StrongOperation command, VersionOptions options, CancellationToken cancelled)
     {
-        var request = gateway.Strong(key, command);
+        var request = gateway.Strong(key, command) with { HasRelativeExpiry = options.HasRelativeExpiry };
         var answer = await gateway.Ask(request with { Budget = options.Budget ?? request.Budget }, cancelled);
         if (answer is ClientProtocol.StrongKeyDone { Outcome: StrongOutcome.Mismatch mismatch })
             return new Problem(

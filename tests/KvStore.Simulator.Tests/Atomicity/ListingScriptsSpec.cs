@@ -306,6 +306,42 @@ public sealed class ListingScriptsSpec
         Assert.Equal(":1", $"{await cluster.Ask(bucket, Eval(script, "slot:* slot:a"))}");
     });
 
+    [Theory]
+    [InlineData(RedisCluster.Default, "SET cache:a 1 PX 500")]
+    [InlineData(RedisCluster.Default, "KV.PUT cache:a 1 PX 500")]
+    [InlineData(RedisCluster.Strong, "KV.PUT cache:a 1 PX 500")]
+    public void A_time_to_live_begins_after_the_pause(string bucket, string write) => Run(async (world, cluster) =>
+    {
+        await cluster.Ask(bucket, "KEYS *");
+        var client = await cluster.Connect(bucket: bucket);
+
+        // A partition's first write needs an election, which would take as long as the time to live.
+        await client.Ask(write);
+        world.Network.ExtraDelay = Second / 20;
+        var listing = cluster.Ask(bucket, Eval(Keys + "return #all", "cache:*"));
+        await world.Delay(Second);
+
+        Assert.InRange(await world.Time(client.Ask(write)), Second / 2, TimeSpan.MaxValue);
+
+        world.Network.ExtraDelay = TimeSpan.Zero;
+        await client.Expect("EXISTS cache:a", ":1");
+        await listing;
+    });
+
+    [Theory]
+    [InlineData(Keys)]
+    [InlineData(Scan)]
+    public void A_script_deletes_a_key_whose_latest_sibling_has_expired(string listing) => Run(async (world, cluster) =>
+    {
+        await cluster.Ask(RedisCluster.Default, "KV.PUT cache:a older");
+        await cluster.Ask(RedisCluster.Default, "KV.PUT cache:a newer PX 100");
+        await world.Delay(5 * Second);
+
+        Assert.Equal(":1", $"{await cluster.Ask(RedisCluster.Default, Eval(listing + Clear, "cache:*"))}");
+
+        Assert.Empty((await cluster.Ask(RedisCluster.Default, "KEYS *")).Texts);
+    });
+
     /// <summary>The connection splits a command at spaces.</summary>
     private static string Eval(string script, string arguments) => $"EVAL {script.Replace(' ', '\t')} 0 {arguments}";
 

@@ -73,6 +73,7 @@ internal static class VersionArguments
             Quorum = given.Keys.Any(IsOfQuorum) ? quorum : null,
             Context = context,
             ExpiresAt = expiresAt,
+            HasRelativeExpiry = units is ["EX" or "PX"],
             Expected = expected,
             IsMonotonic = given.ContainsKey("MONOTONIC"),
         };
