@@ -2,6 +2,7 @@ using Akka.Actor;
 using KvStore.Commands;
 using KvStore.Commands.Codecs;
 using KvStore.Core.Calls;
+using KvStore.Core.Coordination;
 using KvStore.Core.Identity;
 using KvStore.Core.PartitionLogs;
 using KvStore.Core.Placement;
@@ -130,7 +131,8 @@ internal sealed class KeyValueGateway(
         ReservesSentinelChannels = PubSub.ReservesSentinelChannels,
     };
 
-    public ClientProtocol.Get Get(BucketKey key) => new(NextRequest(), key, settings.Timeouts.Request);
+    public ClientProtocol.Get Get(BucketKey key, Quorum? quorum = null, bool isInspection = false) =>
+        new(NextRequest(), key, settings.Timeouts.Request) { Quorum = quorum, IsInspection = isInspection };
 
     /// <summary>Creates a write that replaces the key's content, whatever its type. A null value deletes.</summary>
     public ClientProtocol.Put Put(BucketKey key, ReadOnlyMemory<byte>? value, long expiresAt = 0, bool isRelative = false) =>

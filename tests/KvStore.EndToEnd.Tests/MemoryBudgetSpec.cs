@@ -110,7 +110,8 @@ public sealed class MemoryBudgetSpec(ITestOutputHelper output)
         yield return (RequestBurst.Redis(["KV.USE", "strong"], ["SETRANGE", own, size, "x"]), ":");
         yield return (RequestBurst.Redis(["KV.USE", "strong"], ["GETDEL", own]), "$4");
         yield return (RequestBurst.Redis(["SADD", "set", .. Numbers(1_000_000)]), "-ERR");
-        yield return (RequestBurst.Redis(["MSET", .. Numbers(16).SelectMany(key => new[] { key, Largest })]), "+OK");
+        yield return (RequestBurst.Redis(["MSET", .. Numbers(3).SelectMany(key => new[] { key, Largest })]), "+OK");
+        yield return (RequestBurst.Redis(["MSET", .. Numbers(16).SelectMany(key => new[] { key, Largest })]), "-ERR");
         yield return (RequestBurst.Redis(["MULTI"], ["SETRANGE", own, size, "x"], ["INCR", $"n{own}"], ["EXEC"]), "*2");
         yield return (RequestBurst.Redis(["RENAME", own, $"renamed{own}"]), "+OK");
     }

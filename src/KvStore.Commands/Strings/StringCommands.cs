@@ -54,7 +54,7 @@ internal static class StringCommands
             $"Returns several values. Fails if they exceed {CommandLimits.MaxGathered / (1024 * 1024)} MiB in total.",
             GetEach) with { Tips = CommandTips.MultiShard },
         AnyType.Define("MSET", -3, KeyPositions.Pairs, Stores | Available,
-            "Sets several values: atomically if the keys are colocated, otherwise independently.", SetEach)
+            "Sets several values atomically.", SetEach)
             with { InStrong = RedisCompatibility.Eventual, Tips = $"{CommandTips.MultiShard} {CommandTips.AllSucceeded}" },
         AnyType.OnKeys("MSETNX", -3, KeyPositions.Pairs, Stores | NeedsMajority,
             "Sets several values if none of the keys exists.", SetAllIfAbsent),

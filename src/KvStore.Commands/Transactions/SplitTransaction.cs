@@ -33,6 +33,9 @@ internal sealed class SplitTransaction
 
     public int PartCount => _parts.Count;
 
+    /// <summary>The number of its watched keys and of its commands, where MSET and its like count once for each key.</summary>
+    public int KeyCount => _parts.Values.Sum(static part => part.Watched.Count + part.Commands.Count);
+
     /// <summary>The partitions' transactions in partition order, each with a key by which it is routed.</summary>
     public IEnumerable<(ReadOnlyMemory<byte> Key, Invocation Transaction)> Parts =>
         _parts.Values.Select(part => (part.Key, Transaction.Of(part.Watched, part.Commands)));

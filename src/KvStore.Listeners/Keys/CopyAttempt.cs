@@ -26,9 +26,6 @@ internal sealed class CopyAttempt(
     /// <summary>The total size of the large replies that MGETs may take from one attempt.</summary>
     private const int MaxSharedReplyBytes = 4 * 1024 * 1024;
 
-    /// <summary>The factor by which the timeout of a script with very many keys grows.</summary>
-    private const int Extension = 4;
-
     /// <summary>Splits a group: a listing must not be older than the commands that precede its script.</summary>
     private static readonly Problem ListsInGroup = new("TRYAGAIN", "the script must run alone; nothing was changed, try again");
 
@@ -151,7 +148,7 @@ internal sealed class CopyAttempt(
     {
         if (copies.Count > BatchLimits.MaxKeys)
         {
-            _transaction.Timeout = TimeSpan.FromTicks(Math.Min(Extension * gateway.MaxBudget.Ticks, WireLimits.MaxBudget.Ticks));
+            _transaction.ExtendTimeout();
             calls[0].RunsLong = true;
         }
         var listed = copies.Listings?.MemoryBytes ?? 0;

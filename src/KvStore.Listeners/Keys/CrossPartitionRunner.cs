@@ -2,6 +2,7 @@ using KvStore.Commands;
 using KvStore.Commands.Codecs;
 using KvStore.Commands.Transactions;
 using KvStore.Core.Buckets;
+using KvStore.Core.Calls;
 using KvStore.Core.Identity;
 using KvStore.Core.Transactions;
 
@@ -27,7 +28,9 @@ internal sealed class CrossPartitionRunner(KeyValueGateway gateway)
 
     public async Task<Outcome<Reply>> Run(BucketDefinition bucket, SplitTransaction transaction, CancellationToken cancelled)
     {
-        if (transaction.PartCount == 1 && RunsOnePartAsCommand(bucket))
+        // A part may declare more keys than a command.
+        var hasManyKeys = transaction.KeyCount > BatchLimits.MaxKeys;
+        if (transaction.PartCount == 1 && RunsOnePartAsCommand(bucket) && !hasManyKeys)
         {
             var (key, commands) = transaction.Parts.Single();
             var answer = await gateway.Run(new BucketKey(bucket.Name, Key.Create(key)), commands, cancelled);
@@ -36,6 +39,7 @@ internal sealed class CrossPartitionRunner(KeyValueGateway gateway)
         }
 
         var open = new OpenTransaction(gateway) { IsInspection = IsInspection };
+        if (hasManyKeys) open.ExtendTimeout();
         var result = await open.Run(PartsOf(bucket, transaction), cancelled);
         return result.Replies is { } replies ? transaction.Gather(replies) : result.ToFailure();
     }

@@ -45,7 +45,7 @@ internal sealed class EventualKeys(KeyValueGateway gateway, ConflictPolicy polic
         else if (access == AccessMode.Updates || command.ReadsMembers || (access == AccessMode.Writes && AnnouncesNewKeys))
             gateway.Send(key, invocation, new LeaderRequest(caller, command.IsRead), cancelled);
         else if (access == AccessMode.Reads)
-            gateway.Send(isInspection ? Inspection(key) : gateway.Get(key), new ReadRequest(caller, this, command), cancelled);
+            gateway.Send(gateway.Get(key, quorum: null, isInspection), new ReadRequest(caller, this, command), cancelled);
         else Write(key, command, caller, cancelled);
     }
 
@@ -57,9 +57,17 @@ internal sealed class EventualKeys(KeyValueGateway gateway, ConflictPolicy polic
         return true;
     }
 
-    private bool IsUse(string read) => ReadsAreUses ? !KeyUseRule.IsInspection(read) : read == "TOUCH";
+    /// <summary>Whether a command that only reads counts as a use of its key.</summary>
+    public bool IsUse(string read) => ReadsAreUses ? !KeyUseRule.IsInspection(read) : read == "TOUCH";
 
-    private ClientProtocol.Get Inspection(BucketKey key) => gateway.Get(key) with { IsInspection = true };
+    /// <summary>Runs a command that only reads on the result of a quorum read.</summary>
+    public Reply Evaluate(KeyCommand read, SiblingSet state, CommandContext at) => read.Run(Show(state, at.Now), at).Answer;
+
+    /// <summary>Like <see cref="Evaluate(KeyCommand, SiblingSet, CommandContext)"/>, for a reply that no client gets.</summary>
+    public Reply Preview(KeyCommand read, SiblingSet state, CommandContext at) =>
+        read.Run(KeyValue.Of(state, policy, at.Now, out _), at).Answer;
+
+    private ClientProtocol.Get Inspection(BucketKey key) => gateway.Get(key, isInspection: true);
 
     private void Write(BucketKey key, KeyCommand command, IKeyCaller caller, CancellationToken cancelled)
     {
@@ -84,8 +92,7 @@ internal sealed class EventualKeys(KeyValueGateway gateway, ConflictPolicy polic
                 : held.Type == ObjectType.Bytes ? new Reply.Bytes(held.Bytes)
                 : CommandErrors.WrongType;
         }
-        var at = gateway.CurrentContext();
-        return read.Run(Show(state, at.Now), at).Answer;
+        return Evaluate(read, state, gateway.CurrentContext());
     }
 
     private async Task<Outcome<KeyValue>> Read(ClientProtocol.Get get, CancellationToken cancelled)

@@ -45,9 +45,10 @@ internal sealed class LaneCall(
 
     /// <summary>
     /// Only a leader advances the marks that WATCH compares, and applies a default TTL, after each command. The cluster port's
-    /// rule on slots applies to a whole evaluation. A <see cref="ScatterCommand"/> depends on none of these, and is in a
-    /// strong bucket, which records no uses. Elsewhere, a whole transaction counts as a use or does not.
+    /// rule on slots applies to a whole evaluation. A <see cref="ScatterCommand"/> depends on none of these. A whole
+    /// transaction counts as a use of its keys, or does not.
     /// </summary>
-    public bool RunsAlone { get; set; } = command is not ScatterCommand
-        && (command is Transaction || bucket.DefaultTtl is not null || origin is { KeepsSlots: true } or { IsInspection: true });
+    public bool RunsAlone { get; set; } = origin is { IsInspection: true }
+        || (command is not ScatterCommand
+            && (command is Transaction || bucket.DefaultTtl is not null || origin is { KeepsSlots: true }));
 }

@@ -49,9 +49,6 @@ internal sealed class MultiKeyRunner(KeyValueGateway gateway, Func<Ring> ring, K
         BucketDefinition bucket, ParsedCommand command, Invocation invocation, CancellationToken cancelled) =>
         Run(bucket, command, invocation, origin: null, cancelled);
 
-    /// <summary>
-    /// Runs the command. Outside a strong bucket, a <see cref="ScatterCommand"/> whose keys are not colocated is refused.
-    /// </summary>
     public async Task<Outcome<Reply>> Run(
         BucketDefinition bucket, ParsedCommand command, Invocation invocation, CommandOrigin? origin, CancellationToken cancelled)
     {
@@ -59,8 +56,8 @@ internal sealed class MultiKeyRunner(KeyValueGateway gateway, Func<Ring> ring, K
         var problem = Refuses(bucket, command.KeysIn(invocation));
         if (problem is not null)
         {
-            if (problem.Code != CrossSlot) return problem;
-            if (command is ScatterCommand && !bucket.IsStrong) return problem;
+            var needsTransaction = problem.Code == CrossSlot || (command is ScatterCommand && problem == TooMany);
+            if (!needsTransaction) return problem;
             if (command.KeysIn(invocation).Select(InvalidKey).FirstOrDefault(wrong => wrong is not null) is { } invalid)
                 return invalid;
             if (command is ScatterCommand) return await RunScattered(bucket, command, invocation, origin, cancelled);
@@ -83,6 +80,10 @@ internal sealed class MultiKeyRunner(KeyValueGateway gateway, Func<Ring> ring, K
         if (origin is { KeepsSlots: true }) return problem;
         return await RunOnCopies(bucket, command, invocation, origin, cancelled);
     }
+
+    /// <summary>Whether the keys are valid, colocated, and few enough for one command.</summary>
+    public static bool HaveOneLeader(BucketDefinition bucket, IEnumerable<ReadOnlyMemory<byte>> keys) =>
+        Refuses(bucket, keys) is null;
 
     /// <summary>Whether a command on colocated keys is or contains a move that a log must decide.</summary>
     public bool MovesThroughLog(BucketDefinition bucket, ParsedCommand command, Invocation invocation)
@@ -121,8 +122,7 @@ internal sealed class MultiKeyRunner(KeyValueGateway gateway, Func<Ring> ring, K
     private async Task<Outcome<Reply>> RunScattered(
         BucketDefinition bucket, ParsedCommand command, Invocation invocation, CommandOrigin? origin, CancellationToken cancelled)
     {
-        if (command.KeysIn(invocation).Distinct(BytesComparer.Instance).Skip(BatchLimits.MaxKeys).Any()) return TooMany;
-        // The cluster port's rule on slots would refuse an MGET that works key by key.
+        // The cluster port's rule on slots does not apply to MGET.
         var outcome = await (invocation.Name == "MGET"
             ? RunOnCopies(bucket, command, invocation, origin is { KeepsSlots: true } ? null : origin, cancelled)
             : _scatterLanes.Run(

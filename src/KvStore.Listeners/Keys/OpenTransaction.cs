@@ -11,6 +11,7 @@ using KvStore.Node.Actors;
 using KvStore.Node.Calls;
 using KvStore.Node.Overload;
 using KvStore.Node.Transactions;
+using KvStore.Wire;
 
 namespace KvStore.Listeners.Keys;
 
@@ -23,6 +24,9 @@ internal sealed class OpenTransaction(KeyValueGateway gateway)
     /// <summary>A call's three phases each have the request timeout, and the rest is a margin.</summary>
     private const int Timeouts = 4;
 
+    /// <summary>The factor by which the timeout of a transaction with very many keys grows.</summary>
+    private const int Extension = 4;
+
     /// <summary>The room for the overhead of replies, which the limit on fetched bytes does not count.</summary>
     private const int FetchMarginBytes = 1 << 20;
 
@@ -31,8 +35,8 @@ internal sealed class OpenTransaction(KeyValueGateway gateway)
     private BucketKey? _shard;
     private BucketName? _internalBucket;
 
-    /// <summary>The time allowed for each call of an open transaction.</summary>
-    public TimeSpan Timeout { get; set; } = gateway.MaxBudget;
+    /// <summary>The time allowed for each call.</summary>
+    public TimeSpan Timeout { get; private set; } = gateway.MaxBudget;
 
     /// <summary>Whether its reads fetch copies, and so are refused as soon as their known sizes exceed that limit.</summary>
     public bool IsFetching { get; init; }
@@ -43,11 +47,15 @@ internal sealed class OpenTransaction(KeyValueGateway gateway)
     /// <summary>Whether it belongs to a script that lists keys. The writes of its bucket are paused for that script.</summary>
     public bool IgnoresPauses { get; init; }
 
+    /// <summary>Allows the time that very many keys need.</summary>
+    public void ExtendTimeout() =>
+        Timeout = TimeSpan.FromTicks(Math.Min(Extension * gateway.MaxBudget.Ticks, WireLimits.MaxBudget.Ticks));
+
     /// <summary>Runs a whole transaction in one call.</summary>
     /// <param name="parts">The parts, in partition order.</param>
     /// <param name="cancelled">Ends the wait, but not the transaction.</param>
     public Task<PartReplies> Run(IEnumerable<TransactionPart> parts, CancellationToken cancelled) =>
-        Call(new TransactionsActor.Run([.. parts], gateway.MaxBudget), cancelled);
+        Call(new TransactionsActor.Run([.. parts], Timeout), cancelled);
 
     /// <summary>Prepares parts. The first call waits for their keys; a later one only if that cannot deadlock.</summary>
     public Task<PartReplies> Hold(IEnumerable<TransactionPart> parts, bool isContended = true) =>

@@ -10,16 +10,14 @@ using KvStore.Listeners.Requests;
 namespace KvStore.Listeners.Keys;
 
 /// <summary>
-/// Runs a group of commands such as MSET, DEL and EXISTS as one transaction at the leaders of their keys, which are in a strong
-/// bucket. No stored value is copied to this node. Thread-safe.
+/// Runs a group of commands such as MSET, DEL and EXISTS as one transaction at the leaders of their keys. No stored value is
+/// copied to this node. Thread-safe.
 /// <para>Invariant: only a transaction that has certainly changed nothing is repeated.</para>
 /// </summary>
 internal sealed class ScatterRunner(KeyValueGateway gateway, Func<Ring> ring) : ILaneRunner
 {
     /// <summary>Larger commands gain little from sharing a transaction, and could exceed its limits together.</summary>
     private const int MaxSharedBytes = 1024 * 1024;
-
-    private readonly CrossPartitionRunner _acrossPartitions = new(gateway);
 
     public async Task<List<Outcome<Reply>>> Run(List<LaneCall> calls, Action extend)
     {
@@ -35,8 +33,13 @@ internal sealed class ScatterRunner(KeyValueGateway gateway, Func<Ring> ring) : 
         if (onlyReads && await TryRead(bucket, group, PartitionOf) is { } read)
             return OutcomesOf(group, read);
         var commands = Split([], group.Select(static call => call.Invocation), PartitionOf);
-        return OutcomesOf(group, await _acrossPartitions.Run(bucket, commands, CancellationToken.None));
+        group[0].RunsLong = commands.KeyCount > BatchLimits.MaxKeys;
+        var runner = new CrossPartitionRunner(gateway) { IsInspection = IsInspection(group) };
+        return OutcomesOf(group, await runner.Run(bucket, commands, CancellationToken.None));
     }
+
+    /// <summary>Such a call runs alone.</summary>
+    private static bool IsInspection(List<LaneCall> group) => group[0].Origin is { IsInspection: true };
 
     private static int CountThatFit(List<LaneCall> calls)
     {
@@ -74,7 +77,7 @@ internal sealed class ScatterRunner(KeyValueGateway gateway, Func<Ring> ring) : 
         BucketDefinition bucket, List<LaneCall> group, Func<ReadOnlyMemory<byte>, PartitionId> partitionOf)
     {
         var keys = group.SelectMany(static call => call.LikelyKeys).Distinct(BytesComparer.Instance).ToList();
-        var transaction = new OpenTransaction(gateway);
+        var transaction = new OpenTransaction(gateway) { IsInspection = IsInspection(group) };
         var marks = Split([], keys.Select(ReadMark.Of), partitionOf);
         var result = await transaction.Read(CrossPartitionRunner.PartsOf(bucket, marks));
         if (result.Replies is { } marked)

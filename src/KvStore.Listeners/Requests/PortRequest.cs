@@ -44,6 +44,9 @@ internal abstract class PortRequest : PendingRequest
     /// <summary>The memory for a large reply; null if none is reserved.</summary>
     protected virtual ReplyMemory? Memory => null;
 
+    /// <summary>Whether a large reply stays in memory until its command ends.</summary>
+    protected virtual bool KeepsReply => true;
+
     /// <summary>Several clients may await one read of an internal bucket, so it must not wait for the memory of any.</summary>
     private bool UsesClientMemory => HasMemory && !Request.Key.Bucket.IsReserved;
 
@@ -149,7 +152,7 @@ internal abstract class PortRequest : PendingRequest
             _ = Guard(RepeatWithMemory(limited, shortage));
             return;
         }
-        _ticket?.SettleReply(isUsed: MayBeLarge(LastReply));
+        _ticket?.SettleReply(isUsed: KeepsReply && MayBeLarge(LastReply));
         var hasTimedOut = LastReply is null && (MayHaveRun || _isResolving);
         OnEnded(hasTimedOut ? null : FinalReply(), ref time);
     }

@@ -143,9 +143,9 @@ internal sealed class ConnectionMemory(RespLimits limits, TimeProvider? time = n
         _closed.Cancel();
     }
 
-    /// <summary>A command on many keys that is too large to be atomic copies one window at a time.</summary>
+    /// <summary>A command on several keys that is too large to be atomic is refused before it is copied.</summary>
     private static long CopiesOf(long argumentBytes, int keys) => argumentBytes + ((RequestMemory.CopiesOfWrite - 1)
-        * (keys > 1 && argumentBytes > CommandLimits.MaxAtomicBytes ? ScatterGather.WindowBytes : argumentBytes));
+        * (keys > 1 ? Math.Min(argumentBytes, CommandLimits.MaxAtomicBytes) : argumentBytes));
 
     private void Release(long bytes)
     {

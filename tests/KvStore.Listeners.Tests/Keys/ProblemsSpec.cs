@@ -59,12 +59,8 @@ public sealed class ProblemsSpec : ActorSpec
     public async Task A_request_to_a_node_that_is_not_ready_is_to_be_tried_again() =>
         Assert.Equal(new RespReply.Error("TRYAGAIN", "not ready"), await ErrorOf("GET early"));
 
-    [Theory]
-    [InlineData("DEL refused", "TRYAGAIN")]
-    [InlineData("DEL refused refused-too", "TRYAGAIN")]
-    [InlineData("DEL refused k", "UNKNOWN")]
-    public async Task A_leaders_refusal_of_one_key_is_reported_and_hides_no_unknown_outcome(string command, string code) =>
-        Assert.Equal(code, (await ErrorOf(command)).Code);
+    [Fact]
+    public async Task A_leaders_refusal_is_reported() => Assert.Equal("TRYAGAIN", (await ErrorOf("DEL refused")).Code);
 
     [Fact]
     public async Task The_refusal_of_a_restored_key_makes_no_promise_about_its_batch()

@@ -246,8 +246,9 @@ public sealed class LimitsDocumentSpec
         ("keys that a script changes",
             $"{Number(BatchLimits.MaxChangedKeys)}. Above {Number(BatchLimits.MaxKeys)} in one partition, each counts as "
             + $"{KeyLimits.BytesOfChange} further bytes", Error),
-        ("keys of an atomic `MSET`, `MGET`, `DEL` or `EXISTS`", Number(BatchLimits.MaxKeys),
-            "it works key by key, as it does beyond the sizes below"),
+        ("one `MSET`, `MGET`, `DEL` or `EXISTS`",
+            $"{Bytes(CommandLimits.MaxAtomicBytes)}. In each partition, it uses and changes at most as many keys as a script",
+            Error),
         ("evaluations in which a script or `SORT` finds its undeclared keys", Number(UndeclaredKeys.MaxEvaluations), Error),
         ("data that a script or command moves between partitions",
             $"{Bytes(CopyLimits.MaxFetchedBytes)} read, {Bytes(CopyLimits.MaxChangedBytes)} written", Error),

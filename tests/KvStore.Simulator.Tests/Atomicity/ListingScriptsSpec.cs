@@ -314,16 +314,16 @@ public sealed class ListingScriptsSpec
     {
         await cluster.Ask(bucket, "KEYS *");
         var client = await cluster.Connect(bucket: bucket);
-
-        // A partition's first write needs an election, which would take as long as the time to live.
-        await client.Ask(write);
         world.Network.ExtraDelay = Second / 20;
         var listing = cluster.Ask(bucket, Eval(Keys + "return #all", "cache:*"));
         await world.Delay(Second);
 
-        Assert.InRange(await world.Time(client.Ask(write)), Second / 2, TimeSpan.MaxValue);
-
+        var writing = client.Ask(write);
+        await world.Delay(Second);
+        Assert.False(writing.IsCompleted);
         world.Network.ExtraDelay = TimeSpan.Zero;
+
+        Assert.Equal(RequestResult.Done, (await writing).Result);
         await client.Expect("EXISTS cache:a", ":1");
         await listing;
     });

@@ -48,19 +48,12 @@ public sealed class ClientRetriesSpec
 
     [Fact]
     [Trait("Run", "Release")]
-    public void Only_a_write_that_has_changed_no_key_says_so() => WithLostKey(async (cluster, lost, kept) =>
+    public void A_write_of_several_keys_changes_none_if_one_is_unavailable() => WithLostKey(async (cluster, lost, kept) =>
     {
         var client = await cluster.Connect(0, RedisCluster.Strong);
         Assert.Equal("TRYAGAIN", CodeOf(await client.Ask($"MSET {lost} 1 {kept} 1")));
         Assert.Equal("TRYAGAIN", CodeOf(await client.Ask($"DEL {lost} {kept}")));
         await client.Expect($"GET {kept}", "$0");
-
-        // Beyond the limits of a transaction, they work key by key.
-        string[] keys = [lost, .. Enumerable.Range(0, BatchLimits.MaxKeys).Select(key => $"{{{kept}}}{key}")];
-        var (names, pairs) = (string.Join(' ', keys), string.Join(' ', keys.Select(key => $"{key} 1")));
-        Assert.Matches("^UNKNOWN [^;]*; 4096 of 4097 keys were set: read", (await client.Ask($"MSET {pairs}")).Text);
-        Assert.Matches("^UNKNOWN [^;]*; 4096 of 4097 keys were deleted: read", (await client.Ask($"DEL {names}")).Text);
-        Assert.Equal(RequestResult.NotDone, (await client.Ask($"UNLINK {names}")).Result);
     });
 
     [Fact]

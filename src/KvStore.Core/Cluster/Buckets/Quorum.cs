@@ -55,6 +55,9 @@ public sealed record Quorum
     /// <summary>The same numbers, with R raised to a majority.</summary>
     internal Quorum ReadingMajority => R > N / 2 ? this : this with { R = N / 2 + 1 };
 
+    /// <summary>The quorum of a read that takes the reply of any complete primary.</summary>
+    internal Quorum ReadingOne => this with { R = 1, PR = 0, Sloppy = false };
+
     /// <summary>The same numbers, with PW raised to a majority.</summary>
     internal Quorum WritingMajority => PW >= Majority ? this : this with { PW = Majority };
 

@@ -43,7 +43,7 @@ internal sealed class KeyAccess(KeySpaces spaces)
     }
 
     /// <summary>Starts a SET without options as a plain write. Returns false for any other command.</summary>
-    public static bool TryStartSet(
+    private static bool TryStartSet(
         IKeySpace space, BucketKey key, Invocation invocation, IKeyCaller caller, CancellationToken cancelled)
     {
         if (invocation is not { Name: "SET", Arguments: [_, var value] } || space is not EventualKeys eventual) return false;

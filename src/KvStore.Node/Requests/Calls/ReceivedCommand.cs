@@ -3,6 +3,7 @@ using System.Diagnostics.CodeAnalysis;
 using KvStore.Commands;
 using KvStore.Commands.Codecs;
 using KvStore.Commands.Copies;
+using KvStore.Commands.Transactions;
 using KvStore.Core.Buckets;
 using KvStore.Core.Calls;
 using KvStore.Core.Identity;
@@ -152,10 +153,14 @@ internal sealed class ReceivedCommand(ParsedCommand command, Invocation invocati
     {
         foreach (var value in values)
         {
-            if (value is { IsPartlyRestored: true } part && !part.IsPast(at.ExpiryTime)) return Name is not ("DEL" or "UNLINK");
+            if (value is { IsPartlyRestored: true } part && !part.IsPast(at.ExpiryTime)) return !OnlyDeletes(command, Name);
         }
         return false;
     }
+
+    private static bool OnlyDeletes(ParsedCommand parsed, string name) => parsed is Transaction all
+        ? all.Commands.Any() && all.Commands.All(static step => OnlyDeletes(step.Command, step.Invocation.Name))
+        : name is "DEL" or "UNLINK";
 
     private CommandResult Evaluate(ReadOnlySpan<BucketKey> names, Span<KeyValue?> values, CommandContext at, int evaluation)
     {

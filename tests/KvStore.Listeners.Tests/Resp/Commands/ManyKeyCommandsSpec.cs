@@ -43,20 +43,11 @@ public sealed class ManyKeyCommandsSpec : ActorSpec
         Assert.InRange(_counts.Reads, 65, 130);
     }
 
-    [Theory]
-    [InlineData("EXISTS")]
-    [InlineData("DEL")]
-    public async Task Commands_that_read_many_keys_for_a_count_use_a_bounded_window_too(string command)
-    {
-        Assert.Equal(new RespReply.Integer(200), await Execute(command, keys: 200, valueBytes: 1000));
-        Assert.InRange(_counts.MaxAtOnce, 2, 64);
-    }
-
     [Fact]
-    public async Task Thousands_of_values_are_written_by_a_bounded_window()
+    public async Task A_count_of_many_keys_uses_a_bounded_window_too()
     {
-        Assert.Equal(RespReply.Ok, await Execute("MSET", keys: 6000, valueBytes: 1));
-        Assert.InRange(_counts.MaxAtOnce, 2, 256);
+        Assert.Equal(new RespReply.Integer(200), await Execute("EXISTS", keys: 200, valueBytes: 1000));
+        Assert.InRange(_counts.MaxAtOnce, 2, 64);
     }
 
     protected override void Dispose(bool disposing)
@@ -96,8 +87,6 @@ public sealed class ManyKeyCommandsSpec : ActorSpec
         {
             var dot = new Dot(Incarnation.Of(Node, 1, 1), 1);
             var state = SiblingSet.Of(VersionVector.Of(dot), [Sibling.OfValue(dot, new byte[valueBytes])]);
-            var one = new ArrayBufferWriter<byte>();
-            ReplyCodec.Write(one, new Reply.Integer(1));
             Receive<ClientProtocol.IClientRequest>(request =>
             {
                 _open.Enqueue((Sender, request));
@@ -108,14 +97,7 @@ public sealed class ManyKeyCommandsSpec : ActorSpec
             Receive<AnswerOne>(_ =>
             {
                 var (requester, request) = _open.Dequeue();
-                requester.Tell(request switch
-                {
-                    ClientProtocol.Get => new ClientProtocol.GetDone(request.Request, GetResult.Done, state, default),
-                    ClientProtocol.RunCommand =>
-                        new ClientProtocol.CommandDone(request.Request, RequestResult.Done, default, one.WrittenMemory),
-                    _ => new ClientProtocol.PutDone(
-                        request.Request, RequestResult.Done, PutReason.None, Refusal.None, default, dot),
-                });
+                requester.Tell(new ClientProtocol.GetDone(request.Request, GetResult.Done, state, default));
             });
         }
 
