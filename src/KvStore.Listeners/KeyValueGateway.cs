@@ -15,6 +15,7 @@ using KvStore.Listeners.Runtime;
 using KvStore.Node.Announcements;
 using KvStore.Node.Calls;
 using KvStore.Node.Clocks;
+using KvStore.Node.Latches;
 using KvStore.Node.Memory;
 using KvStore.Node.Overload;
 using KvStore.Node.Pauses;
@@ -52,6 +53,20 @@ internal sealed class KeyValueGateway(
     public BucketUses Sizes { get; init; } = new();
 
     public WriteGate Writes { get; init; } = new();
+
+    /// <summary>
+    /// The node's latches, if the gateway's port takes them itself, as the Redis port does. If null, the coordinator takes them
+    /// for each request.
+    /// </summary>
+    public NodeLatches? Latches
+    {
+        get;
+        init
+        {
+            field = value;
+            _sender.TakesLatches = value is not null;
+        }
+    }
 
     /// <summary>Returns the actor that pauses the writes at a member, or null if that is unreachable.</summary>
     public Func<NodeId, IActorRef?> PausesOf { get; init; } = static _ => null;

@@ -131,7 +131,8 @@ internal sealed class ListenerHost(KvNode node, ListenerSettings listeners, TlsS
         builder.Services.AddSingleton(
             services => new ClientFailover(node, services.GetRequiredService<RespConnections>(), listeners.Resp.SentinelName));
         builder.Services.AddSingleton(services => new RespListener(
-            services.GetRequiredService<KeySpaces>(), services.GetRequiredService<RespConnections>(),
+            KeySpaces.ForRedis(node, services.GetRequiredService<ListenerMetrics>(), Loop ?? Failures.Queue, runtime),
+            services.GetRequiredService<RespConnections>(),
             new RespAccounts(node.Accounts, new AccountChanges(node.RingOwner), listeners.RespLogin()), () => Facts(node))
         {
             Failover = services.GetRequiredService<ClientFailover>(),

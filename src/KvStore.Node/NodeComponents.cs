@@ -18,6 +18,7 @@ using KvStore.Node.Handoff;
 using KvStore.Node.Health;
 using KvStore.Node.Hints;
 using KvStore.Node.Images;
+using KvStore.Node.Latches;
 using KvStore.Node.Links;
 using KvStore.Node.Maintenance;
 using KvStore.Node.Membership;
@@ -111,6 +112,7 @@ internal sealed class NodeComponents
         };
         StartTransactions(context);
         Dispatcher.Pauses = _node.Writes.Actor = StartPart(WritePausesActor.Props(context), "pauses");
+        Dispatcher.Latches = context.Latches.Actor = StartPart(LatchesActor.Props(context, context.Latches), "latches");
         Disk.Pace.RoundTrip = () => _node.Peers.Distances.LongestRoundTrip;
         var images = StartImages(identity, replicas, context.Logs);
         var moves = new HandoffContext(settings.Id, Disk, Storage, replicas, _node.Ring, _node.Peers.Link, _ringOwner)
@@ -135,6 +137,7 @@ internal sealed class NodeComponents
         Started = new Started(coordinators, _ringOwner, handoff, hints, antiEntropy, replicas)
         {
             Logs = context.Logs,
+            Latches = context.Latches,
             Tables = new(context, RequestSender.OfNode(_supervisor.System, () => coordinator, _node.Admission), identity.Process),
         };
     }

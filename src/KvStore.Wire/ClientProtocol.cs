@@ -26,6 +26,13 @@ internal static class ClientProtocol
         TimeSpan Budget { get; }
     }
 
+    /// <summary>A request that must not overtake a pipeline that has latched its key.</summary>
+    public interface IOrderedRequest : IClientRequest
+    {
+        /// <summary>Whether its port has taken care of that. Only a node's ports set it; it is not sent.</summary>
+        bool IsLatched { get; set; }
+    }
+
     /// <summary>A request whose reply may be large.</summary>
     public interface ILimitedRequest : IClientRequest
     {
@@ -37,7 +44,7 @@ internal static class ClientProtocol
     }
 
     /// <summary>A request that runs at the leader of its key, and may change it.</summary>
-    public interface ILeaderRequest : IClientRequest
+    public interface ILeaderRequest : IOrderedRequest
     {
         /// <summary>
         /// The time after which it must not start, on the local node's monotonic clock. It is never sent: it is set on arrival,
@@ -50,8 +57,10 @@ internal static class ClientProtocol
     }
 
     /// <summary>Reads a key. The reply is <see cref="GetDone"/>.</summary>
-    public sealed record Get(RequestId Request, BucketKey Key, TimeSpan Budget) : ILimitedRequest
+    public sealed record Get(RequestId Request, BucketKey Key, TimeSpan Budget) : ILimitedRequest, IOrderedRequest
     {
+        public bool IsLatched { get; set; }
+
         public int ReplyLimit { get; set; }
 
         /// <summary>The quorum for this read; null uses the bucket's.</summary>
@@ -79,6 +88,8 @@ internal static class ClientProtocol
     /// </summary>
     public sealed record Put(RequestId Request, BucketKey Key, ReadOnlyMemory<byte>? Value, TimeSpan Budget) : ILeaderRequest
     {
+        public bool IsLatched { get; set; }
+
         /// <summary>The node that has decoded the request may shorten it.</summary>
         public TimeSpan Budget { get; set; } = Budget;
 
@@ -174,6 +185,8 @@ internal static class ClientProtocol
     public sealed record StrongKeyRequest(RequestId Request, BucketKey Key, StrongOperation Command, TimeSpan Budget)
         : ILeaderRequest, ILimitedRequest
     {
+        public bool IsLatched { get; set; }
+
         public int ReplyLimit { get; set; }
 
         /// <summary>
@@ -201,6 +214,8 @@ internal static class ClientProtocol
     public sealed record RunCommand(RequestId Request, BucketKey Key, ReadOnlyMemory<byte> Invocation, TimeSpan Budget)
         : ILeaderRequest, ILimitedRequest
     {
+        public bool IsLatched { get; set; }
+
         public int ReplyLimit { get; set; }
 
         public InvocationKind Kind => InvocationFormat.KindOf(Invocation);
@@ -235,8 +250,10 @@ internal static class ClientProtocol
     /// Lists about <paramref name="Max"/> keys of a bucket, starting at a scan position. The reply is <see cref="KeysListed"/>.
     /// </summary>
     public sealed record ListKeys(RequestId Request, BucketName Bucket, ScanPosition From, int Max, TimeSpan Budget)
-        : IClientRequest
+        : IOrderedRequest
     {
+        public bool IsLatched { get; set; }
+
         /// <summary>The type of keys to list; null for all.</summary>
         public ObjectType? Only { get; init; }
 

@@ -24,7 +24,7 @@ internal static class WireCodec
         .. ReplicaFormats.All, .. ClientFormats.All, .. CommandFormats.All, .. ListingFormats.All, .. StrongKeyFormats.All,
         .. NodeFormats.All, .. BatchFormats.All, .. CountFormats.All, .. ReportFormats.All, .. CellFormats.All,
         .. HealthFormats.All, .. LeaderFormats.All, .. LogFormats.All, .. FormationFormats.All,
-        .. PubSubFormats.All, .. EntryFormats.All, .. ImageFormats.All, .. PauseFormats.All,
+        .. PubSubFormats.All, .. EntryFormats.All, .. ImageFormats.All, .. PauseFormats.All, .. LatchFormats.All,
     ];
 
     private static readonly FrozenDictionary<Type, MessageFormat> ByType = All.ToFrozenDictionary(format => format.Type);

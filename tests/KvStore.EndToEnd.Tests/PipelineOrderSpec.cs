@@ -6,7 +6,7 @@ using Reply = KvStore.Simulator.Redis.RedisReply;
 
 namespace KvStore.EndToEnd;
 
-/// <summary>Shows that the checkers of order accept a server that keeps it, and detect one that does not.</summary>
+/// <summary>The checkers of order accept Redis and this build, and detect a server that does not keep the order.</summary>
 [Trait("Part", "programs")]
 public sealed class PipelineOrderSpec(ITestOutputHelper output) : IDisposable
 {
@@ -24,6 +24,18 @@ public sealed class PipelineOrderSpec(ITestOutputHelper output) : IDisposable
 
         Assert.Empty(await CheckLongHistory([redis.Endpoint]));
         Assert.Null(await CheckShortHistories([redis.Endpoint]));
+    }
+
+    [Theory]
+    [InlineData(1)]
+    [InlineData(3)]
+    [InlineData(5)]
+    public async Task The_checkers_accept_a_cluster(int size)
+    {
+        await using var nodes = await NodeGroup.Up(size, TestPorts.OffsetOf(nameof(PipelineOrderSpec)));
+
+        Assert.Empty(await CheckLongHistory(nodes.Endpoints));
+        Assert.Null(await CheckShortHistories(nodes.Endpoints));
     }
 
     [Fact]

@@ -21,6 +21,8 @@ public sealed class PortFailuresSpec() : ActorSpec(TestNodes.ConfigOf(TestNodes.
 
     private KeyValueGateway Gateway => _ports.Services.GetRequiredService<KeySpaces>().Gateway;
 
+    private KeyValueGateway RedisGateway => _ports.Services.GetRequiredService<RespListener>().Spaces.Gateway;
+
     public async Task InitializeAsync()
     {
         _node = await TestNodes.Start(Sys);
@@ -35,12 +37,12 @@ public sealed class PortFailuresSpec() : ActorSpec(TestNodes.ConfigOf(TestNodes.
         using var counted = new FailureCount("resp");
         using var other = await Connect();
         using var failing = await Connect();
-        Gateway.WriteObserver = (_, _) => throw new InvalidOperationException("planted");
+        RedisGateway.WriteObserver = (_, _) => throw new InvalidOperationException("planted");
 
         await EventFilter.Error(contains: Logged)
             .ExpectOneAsync(() => Assert.ThrowsAnyAsync<IOException>(() => failing.Ask("INCR", "n")));
 
-        Gateway.WriteObserver = null;
+        RedisGateway.WriteObserver = null;
         Assert.Equal(1, counted.Value);
         await AwaitAssertAsync(() => Assert.Equal(1, _ports.Services.GetRequiredService<RespConnections>().Count));
         await AwaitAssertAsync(() => Assert.Equal(0, _node.RequestMemory.Held));
@@ -116,7 +118,7 @@ public sealed class PortFailuresSpec() : ActorSpec(TestNodes.ConfigOf(TestNodes.
         else
         {
             using var client = await Connect();
-            Gateway.WriteObserver = (_, _) => work.Execute();
+            RedisGateway.WriteObserver = (_, _) => work.Execute();
             await Assert.ThrowsAnyAsync<IOException>(() => client.Ask("INCR", "n"));
         }
     }

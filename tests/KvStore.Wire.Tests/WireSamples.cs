@@ -403,6 +403,8 @@ internal static class WireSamples
             ("leader-declined", new LeaderProtocol.LeaderFound(Partition, A, A, new ElectionResult(Candidacy.Declined))),
             ("pause-writes", new PauseProtocol.PauseWrites(Request, PauseProtocol.Step.Extend, Key.Bucket, [A, B], Data)),
             ("pause-checked", new PauseProtocol.PauseChecked(IsIntact: true)),
+            ("latch-update",
+                new LatchProtocol.LatchUpdate(A, [7], [300], [new(301, [new(4), new(uint.MaxValue)])], NeedsReply: true)),
             ("request-pre-vote", new LeaderProtocol.RequestPreVote(Partition, 300)),
             ("pre-vote-cast",
                 new LeaderProtocol.PreVoteCast(A, Partition, 300, new PreVote(term, [B], [A, B]) { IsDiskStalled = true })),

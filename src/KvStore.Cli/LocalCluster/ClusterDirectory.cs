@@ -3,6 +3,7 @@ using System.Text.Json;
 using KvStore.Cli.Certificates;
 using KvStore.Cli.Nodes;
 using KvStore.Data.Backups;
+using KvStore.Storage.Vfs;
 using KvStore.Transport.Delays;
 using KvStore.Transport.Processes;
 
@@ -163,12 +164,12 @@ internal sealed class ClusterDirectory
         var next = $"{path}.{Environment.ProcessId}";
         try
         {
-            using (var file = File.Create(next))
+            using (var file = RealFileSystem.Instance.Create(next))
             {
                 // The user may have restricted a file that holds passwords.
                 if (exists && !OperatingSystem.IsWindows()) File.SetUnixFileMode(next, File.GetUnixFileMode(path));
-                file.Write(Encoding.UTF8.GetBytes(text));
-                file.Flush(flushToDisk: true);
+                file.Append(Encoding.UTF8.GetBytes(text));
+                file.Sync();
             }
             SharedFile.Replace(next, path);
         }

@@ -5,6 +5,7 @@ using KvStore.Core.Placement;
 using KvStore.Listeners.Runtime;
 using KvStore.Node;
 using KvStore.Node.Clocks;
+using KvStore.Node.Latches;
 using KvStore.Transport.Loop;
 
 namespace KvStore.Listeners.Keys;
@@ -37,7 +38,15 @@ internal sealed class KeySpaces(KeyValueGateway gateway, BucketChanges changes, 
     public Ring Ring => ring();
 
     /// <summary>Returns the key spaces of a running node. A null queue selects the thread pool.</summary>
-    public static KeySpaces For(KvNode node, ListenerMetrics metrics, IWorkQueue? queue, ListenerRuntime runtime) => new(
+    public static KeySpaces For(KvNode node, ListenerMetrics metrics, IWorkQueue? queue, ListenerRuntime runtime) =>
+        Create(node, metrics, queue, runtime, latches: null);
+
+    /// <summary>Like <see cref="For"/>, for the Redis port, which takes the latches of its commands itself.</summary>
+    public static KeySpaces ForRedis(KvNode node, ListenerMetrics metrics, IWorkQueue? queue, ListenerRuntime runtime) =>
+        Create(node, metrics, queue, runtime, node.Latches);
+
+    private static KeySpaces Create(
+        KvNode node, ListenerMetrics metrics, IWorkQueue? queue, ListenerRuntime runtime, NodeLatches? latches) => new(
         new KeyValueGateway(node.Coordinators.Address, node.Settings, queue, runtime)
         {
             Clock = NodeClock.Get(node.Disk.ActorSystem),
@@ -49,6 +58,7 @@ internal sealed class KeySpaces(KeyValueGateway gateway, BucketChanges changes, 
             Announcements = node.Announcements,
             Sizes = node.Sizes,
             Writes = node.Writes,
+            Latches = latches,
             PausesOf = node.PausesOf,
             Uptime = () => node.Disk.ActorSystem.Scheduler.MonotonicClock,
         },

@@ -9,22 +9,26 @@ namespace KvStore.Listeners.Keys;
 /// <summary>Sends consecutive commands on one key to its leader as a <see cref="CommandSequence"/>. Thread-safe.</summary>
 internal sealed class SequenceRunner(KeyValueGateway gateway, Func<Ring> ring)
 {
-    /// <summary>A leader applies a default time to live after each request, so a TTL behind a SET would not see it.</summary>
-    public bool MayRunIn(BucketName bucket)
+    public bool MayShare(BucketName bucket, Invocation command)
     {
         var current = ring();
-        return Version7.RunsSequences(current.Level) && current.Buckets.Find(bucket) is { DefaultTtl: null };
+        if (!Version7.RunsSequences(current.Level) || current.Buckets.Find(bucket) is not { } definition) return false;
+
+        // A leader applies a default time to live after each request, so a TTL behind a SET would not see it.
+        var ignoresExpiry = command is { Name: "GET" } or { Name: "SET", Arguments.Count: 2 };
+        return definition.DefaultTtl is null || ignoresExpiry;
     }
 
     /// <summary>
     /// Returns the outcomes of the first commands. There are none if nothing was done, for a reason that may concern only one of
     /// them, such as a full disk or a missing majority.
     /// </summary>
-    public async Task<IReadOnlyList<Outcome<Reply>>> Run(BucketKey key, List<Invocation> commands, CancellationToken cancelled)
+    public async Task<IReadOnlyList<Outcome<Reply>>> Run(BucketKey key, List<Invocation> commands)
     {
         var onlyReads = commands.TrueForAll(static command => CommandTable.Find(command.Name)!.Has(CommandFlags.Reads));
         var caller = new AwaitingCaller();
-        gateway.Send(key, CommandSequence.Of(key.Key.Memory, commands), new LeaderRequest(caller, onlyReads), cancelled);
+        var sequence = CommandSequence.Of(key.Key.Memory, commands);
+        gateway.Send(key, sequence, new LeaderRequest(caller, onlyReads), CancellationToken.None);
         var outcome = await caller.Task;
         if (outcome.TryGet(out var reply, out var problem))
             return reply is Reply.List replies ? [.. replies.Items.Select(static own => new Outcome<Reply>(own))] : [];

@@ -96,6 +96,7 @@ internal abstract class PortRequest : PendingRequest
     /// <summary>Queues the first attempt under its present id. A large request to a leader first waits for its bytes.</summary>
     private void Send(int reserved)
     {
+        if (Request is ClientProtocol.IOrderedRequest ordered) ordered.IsLatched = _port.TakesLatches;
         var bytes = PortTicket.BytesOf(Request);
         if (reserved > bytes && Request is ClientProtocol.ILeaderRequest) bytes = reserved;
         if (bytes < PortTicket.LargeBytes || !UsesClientMemory) Sender.Enqueue(this);

@@ -29,6 +29,9 @@ internal sealed class PortSender
     /// <summary>Whether the commands come from the store itself, and so may write to internal buckets.</summary>
     public bool IsInternal { get; init; }
 
+    /// <summary>Whether the port orders its requests with the pipelines of all nodes itself.</summary>
+    public bool TakesLatches { get; set; }
+
     /// <summary>Returns the largest reply to a request that has reserved nothing, or 0 for no limit.</summary>
     public Func<int> FirstReplyLimit { get; set; } = static () => 0;
 

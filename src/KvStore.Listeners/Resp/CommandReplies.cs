@@ -1,4 +1,5 @@
 using KvStore.Listeners.Requests;
+using KvStore.Listeners.Resp.Ordering;
 
 namespace KvStore.Listeners.Resp;
 
@@ -32,6 +33,9 @@ internal sealed class CommandReplies(ConnectionMemory memory, WakeSignal writer,
 
     /// <summary>A command that is interrupted must not take an element, which no client would receive.</summary>
     public BlockingCommand? Blocking { get; init; }
+
+    /// <summary>Null if it waits for as long as its client is connected.</summary>
+    public MemoryDeadline? Deadline { get; init; }
 
     /// <summary>Raises the charge for the gathered parts of a reply to a total, if memory is plentiful.</summary>
     public bool TryHold(long total)
@@ -106,6 +110,7 @@ internal sealed class CommandReplies(ConnectionMemory memory, WakeSignal writer,
         }
         await using var endsWithConnection = memory.Closed.Register(Close);
         Resume();
+        using var endsAtDeadline = claim.Task.IsCompleted ? null : Deadline?.Watch(Close);
         return await claim.Task;
     }
 

@@ -2,6 +2,7 @@ using System.Runtime.ExceptionServices;
 using KvStore.Commands;
 using KvStore.Listeners.Keys;
 using KvStore.Listeners.Requests;
+using KvStore.Listeners.Resp.Ordering;
 using KvStore.Listeners.Resp.Statistics;
 
 namespace KvStore.Listeners.Resp;
@@ -51,8 +52,11 @@ internal sealed class PipelinedCommand(RespPipeline pipeline, string name, RespV
     /// <inheritdoc cref="RespRequest.Origin"/>
     public CommandOrigin? Origin { get; set; }
 
-    /// <summary>The commands with which it waits for an earlier one on its key, or null. Only the reader uses it.</summary>
-    public WaitingCommands? WaitsWith { get; set; }
+    /// <summary>The run that waits for its end; null for a command outside the runs, and once it has finished.</summary>
+    public CommandRun? Run { get; set; }
+
+    /// <summary>Null unless commands of other connections may wait for it.</summary>
+    public MemoryDeadline? MemoryDeadline { get; set; }
 
     /// <summary>The connection's next command, once it has arrived.</summary>
     public PipelinedCommand? Next
@@ -64,7 +68,7 @@ internal sealed class PipelinedCommand(RespPipeline pipeline, string name, RespV
     /// <summary>The time until the command finished or blocked.</summary>
     public TimeSpan Duration { get; private set; }
 
-    public ReplyMemory Memory => _replies ??= pipeline.NewReplies(blocking: null);
+    public ReplyMemory Memory => _replies ??= pipeline.NewReplies(blocking: null, MemoryDeadline);
 
     public bool HasMemory => true;
 
@@ -98,7 +102,7 @@ internal sealed class PipelinedCommand(RespPipeline pipeline, string name, RespV
     {
         try
         {
-            if (info.TryStart?.Invoke(request, this) != true) _ = Run(info, request);
+            if (info.TryStart?.Invoke(request, this) != true) _ = RunAsync(info, request);
         }
         catch (Exception failure)
         {
@@ -128,7 +132,7 @@ internal sealed class PipelinedCommand(RespPipeline pipeline, string name, RespV
 
     public void Finish(RespReply reply) => Finish(reply, reply, pipeline.Time.GetTimestamp());
 
-    /// <summary>Returns the reply and releases it, because <see cref="CommandOrder"/> may keep the command for longer.</summary>
+    /// <summary>Returns the reply and releases it, because its run may keep the command for longer.</summary>
     public RespReply TakeReply()
     {
         (_result as ExceptionDispatchInfo)?.Throw();
@@ -138,11 +142,6 @@ internal sealed class PipelinedCommand(RespPipeline pipeline, string name, RespV
 
     private void Finish(object result, RespReply charged, long timestamp)
     {
-        if (Origin?.Previous is { IsCompleted: false } previous)
-        {
-            _ = FinishAfter(previous, result, charged, timestamp);
-            return;
-        }
         if (!_hasBlocked) Duration = pipeline.Time.GetElapsedTime(startedAt, timestamp);
         try
         {
@@ -157,6 +156,11 @@ internal sealed class PipelinedCommand(RespPipeline pipeline, string name, RespV
         CommandOutcomes.Count(pipeline.Outcomes, name, result, Duration);
         _result = result;
         var end = Interlocked.Exchange(ref _end, Finished);
+
+        // The run ends first, so that the client's next command finds the connection idle.
+        var run = Run;
+        Run = null;
+        run?.OnFinished();
         pipeline.OnFinished();
         end?.SetResult();
     }
@@ -168,16 +172,9 @@ internal sealed class PipelinedCommand(RespPipeline pipeline, string name, RespV
         return ExceptionDispatchInfo.Capture(failure);
     }
 
-    /// <summary>Later commands wait only for the last script of a sequence, so it must not finish before the others.</summary>
-    private async Task FinishAfter(Task previous, object result, RespReply charged, long timestamp)
+    private async Task RunAsync(RespCommandInfo info, RespRequest request)
     {
-        await previous;
-        Finish(result, charged, timestamp);
-    }
-
-    private async Task Run(RespCommandInfo info, RespRequest request)
-    {
-        var memory = _replies = pipeline.NewReplies(request.Blocking);
+        var memory = _replies = pipeline.NewReplies(request.Blocking, MemoryDeadline);
         ReplyMemory.Current = memory;
         RespReply reply;
         try

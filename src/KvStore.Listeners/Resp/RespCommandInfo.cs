@@ -21,8 +21,8 @@ internal sealed record RespCommandInfo : CommandMetadata
     public Func<RespRequest, IKeyCaller, bool>? TryStart { get; init; }
 
     /// <summary>
-    /// Whether, at this moment, the command needs no more than its key's leader, and so can be sent with other
-    /// <see cref="WaitingCommands"/>. It is set wherever <see cref="TryStart"/> is.
+    /// Whether, at this moment, the command needs no more than its key's leader, and so can be sent in
+    /// <see cref="Ordering.SharedRequests"/>. It is set wherever <see cref="TryStart"/> is.
     /// </summary>
     public Func<RespRequest, bool>? MayShareRequest { get; init; }
 

@@ -4,6 +4,7 @@ using KvStore.Commands;
 using KvStore.Core.Identity;
 using KvStore.Listeners.Resp.Accounts;
 using KvStore.Listeners.Resp.Commands;
+using KvStore.Listeners.Resp.Ordering;
 
 namespace KvStore.Listeners.Resp;
 

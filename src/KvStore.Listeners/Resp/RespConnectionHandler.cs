@@ -1,6 +1,7 @@
 using System.IO.Pipelines;
 using System.Net;
 using System.Net.Sockets;
+using KvStore.Listeners.Resp.Ordering;
 using KvStore.Listeners.Resp.Slots;
 using KvStore.Listeners.Runtime;
 using KvStore.Node.Actors;
@@ -109,7 +110,11 @@ internal sealed class RespConnectionHandler(RespListener listener, RespLimits li
         var gateway = listener.Spaces.Gateway;
         var pipeline = new RespPipeline(listener.Commands, session, output, limits, memory, metrics, gateway.Queue)
         {
-            Turns = new ConnectionTurns(gateway.Admission, gateway.Queue, socket) { Sequences = listener.Spaces.Sequences },
+            Queued = new CommandQueue(new ConnectionTurns(gateway.Admission, gateway.Queue, socket), gateway.Queue, Time)
+            {
+                Latches = gateway.Latches,
+                Sequences = listener.Spaces.Sequences,
+            },
             Outcomes = gateway.Requests.Resp,
         };
         var replies = pipeline.WriteReplies(gone.Token);

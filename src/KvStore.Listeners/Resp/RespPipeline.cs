@@ -3,6 +3,7 @@ using System.IO.Pipelines;
 using KvStore.Commands;
 using KvStore.Listeners.Keys;
 using KvStore.Listeners.Resp.Commands;
+using KvStore.Listeners.Resp.Ordering;
 using KvStore.Listeners.Resp.Pushes;
 using KvStore.Listeners.Resp.Sockets;
 using KvStore.Listeners.Resp.Statistics;
@@ -14,16 +15,14 @@ using Microsoft.AspNetCore.Connections;
 namespace KvStore.Listeners.Resp;
 
 /// <summary>
-/// Schedules one connection's commands. Commands on different keys run concurrently, so a pipelining client waits for the slowest
-/// command rather than for the sum of all. Replies are written in command order.
+/// Takes one connection's commands within its memory budget, passes them to its <see cref="CommandQueue"/>, and writes their
+/// replies in order.
 /// <para>Owner: one connection. Its reader calls <see cref="Begin"/> sequentially; <see cref="WriteReplies"/> runs
 /// concurrently.</para>
 /// <para>Consecutive single-key commands of one read form a run, as do the short replies that are ready together. A run reads the
 /// clock and changes the node's memory once, and needs no task.</para>
 /// Invariants:
 /// <list type="number">
-/// <item>A command sees the connection's earlier writes: it starts after every earlier command that shares a key with it has
-/// finished (<see cref="CommandOrder"/>), or follows it in one request (<see cref="WaitingCommands"/>).</item>
 /// <item>A command that changes the session runs alone.</item>
 /// <item>At most <see cref="RespLimits.MaxInFlight"/> commands are in flight, and a large command starts after all earlier ones
 /// have finished.</item>
@@ -46,18 +45,14 @@ internal sealed class RespPipeline(
 
     private const int FlushBytes = 64 * 1024;
 
-    /// <summary>A command with more bytes or keys than these runs alone.</summary>
-    private const int LargeBytes = 64 * 1024, ManyKeys = 256;
-
     /// <summary>The memory overhead of each unfinished command or unsent reply.</summary>
     private const int CommandSize = 256;
 
-    /// <summary>Commands that wait for each other may run one by one, and a node that stops must finish them all.</summary>
+    /// <summary>Commands that share no request may run one by one, and a node that stops must finish them all.</summary>
     private const int SlotsOfDependent = 8;
 
     private static readonly RequestTally Uncounted = new PortRequests().Resp;
 
-    private readonly CommandOrder _order = new();
     private readonly RecentCommands _recent = new(commands, session.Statistics);
     private readonly Action _cancelFlush = output.CancelPendingFlush;
     private readonly IWorkQueue _queue = queue ?? ThreadPoolQueue.Instance;
@@ -87,7 +82,8 @@ internal sealed class RespPipeline(
     /// </summary>
     private long _flushes;
 
-    public ConnectionTurns Turns { get; init; } = new(gate: null, ThreadPoolQueue.Instance);
+    public CommandQueue Queued { get; init; } = new(
+        new ConnectionTurns(gate: null, ThreadPoolQueue.Instance), queue ?? ThreadPoolQueue.Instance, session.Runtime.Time);
 
     public RequestTally Outcomes { get; init; } = Uncounted;
 
@@ -96,6 +92,8 @@ internal sealed class RespPipeline(
     internal TimeProvider Time { get; } = session.Runtime.Time;
 
     internal PortFailures? Failures => session.Runtime.Failures;
+
+    private ConnectionTurns Turns => Queued.Turns;
 
     private PipelinedCommand? NextToWrite => _written is null ? Volatile.Read(ref _first) : _written.Next;
 
@@ -114,9 +112,7 @@ internal sealed class RespPipeline(
     public void BeginRun(long timestamp, long bytes)
     {
         _runBegan = timestamp;
-        var isIdle = Volatile.Read(ref _written) == _last;
-        if (isIdle) _order.OnIdle();
-        Turns.OnRead(bytes, isIdle);
+        Turns.OnRead(bytes, isIdle: Volatile.Read(ref _written) == _last);
     }
 
     /// <summary>Ends the run, before the reader waits or does anything slow.</summary>
@@ -156,7 +152,7 @@ internal sealed class RespPipeline(
         var keys = toExecute?.Commands.Count ?? info!.Keys.CountOf(command.Arguments.Count);
         var slots = toExecute is null ? SlotsOf(info!, command.Arguments) : SlotsOf(toExecute);
         var bytes = ConnectionMemory.ReservationFor(argumentBytes, keys);
-        var admitted = new Admitted(command, info!, statistics, toExecute, keys, argumentBytes, slots, bytes);
+        var admitted = new Admitted(command, info!, statistics, toExecute, keys, argumentBytes, slots, bytes, hasMoreInput);
         return info!.TryStart is not null && session.Transaction is null && memory.Fits(slots, bytes, MaxBytesInFlight)
             && memory.TryTake(bytes, hasMoreInput)
             ? Start(admitted, _runBegan ??= Time.GetTimestamp(), closed)
@@ -203,7 +199,8 @@ internal sealed class RespPipeline(
         }
     }
 
-    internal CommandReplies NewReplies(BlockingCommand? blocking) => new(memory, HasOutput, Turns) { Blocking = blocking };
+    internal CommandReplies NewReplies(BlockingCommand? blocking, MemoryDeadline? deadline) =>
+        new(memory, HasOutput, Turns) { Blocking = blocking, Deadline = deadline };
 
     /// <summary>Replaces a command's reservation with the size of its reply, and logs it if it was slow.</summary>
     internal void Charge(PipelinedCommand command, RespReply reply)
@@ -219,7 +216,7 @@ internal sealed class RespPipeline(
 
     internal void OnBlocked(PipelinedCommand command)
     {
-        SetReservation(command, command.ArgumentBytes > LargeBytes ? command.ArgumentBytes : 0);
+        SetReservation(command, command.ArgumentBytes > CommandScope.LargeBytes ? command.ArgumentBytes : 0);
         command.Block();
         HasOutput.Set();
     }
@@ -277,28 +274,48 @@ internal sealed class RespPipeline(
         if (info.Pushes != PushEffect.None) return ChangePushes(next, info, request);
         if (info.Has(CommandFlags.ChangesSession)) return ChangeSession(next, info, request);
         Enqueue(next);
-        PipelinedCommand? previous = null;
-        var isOnOneKey = info.IsOrderedByFirstArgument && argumentBytes <= LargeBytes;
-        var earlier = isOnOneKey
-            ? _order.AddOnKey(next, CommandOrder.HashOf(command.Arguments[0].Span), out previous)
-            : EarlierOf(next, info, request, argumentBytes);
-        if (earlier is not null && next.Slots < SlotsOfDependent)
+        var scope = CommandScope.Of(next, info, request, commands);
+        if (scope.Company == CommandScope.Sharing.Unordered)
         {
-            memory.ChangeSlots(SlotsOfDependent - next.Slots);
-            next.Slots = SlotsOfDependent;
-        }
-        var mayShare = isOnOneKey && info.MayShareRequest is not null;
-        if (mayShare && earlier is not null && Turns.TryStartWith(next, info, request, earlier, previous?.WaitsWith))
+            next.Execute(info, request);
             return new(true);
-        var keys = Math.Max(admitted.Keys, admitted.Slots > 1 || request.Blocking is not null ? 1 : 0);
-        var started = Turns.Start(next, info, request, keys, earlier);
-        if (!started.IsCompleted) EndRun();
-        return started;
+        }
+
+        var room = Queued.Add(ToQueue(next, admitted, request, scope), admitted.HasMoreInput);
+        return room is { IsCompleted: false } ? ContinueAfter(room, closed) : new(true);
+    }
+
+    private async ValueTask<bool> ContinueAfter(Task room, CancellationToken closed)
+    {
+        EndRun();
+        await WaitFor(room, closed);
+        return true;
+    }
+
+    private QueuedCommand ToQueue(PipelinedCommand command, in Admitted admitted, in RespRequest request, CommandScope scope)
+    {
+        var info = admitted.Info;
+        var mayShare = scope.Reach == CommandScope.Extent.FirstArgument && info.MayShareRequest?.Invoke(request) == true
+            && Queued.Sequences?.MayShare(request.Bucket, new Invocation(request.Name, request.Arguments)) == true;
+        if (!mayShare && command.Slots < SlotsOfDependent)
+        {
+            memory.ChangeSlots(SlotsOfDependent - command.Slots);
+            command.Slots = SlotsOfDependent;
+        }
+
+        var sendsRequest = admitted.Slots > 1 || request.Blocking is not null || scope.Reach != CommandScope.Extent.None;
+        var cost = Math.Clamp(admitted.Keys, sendsRequest ? 1 : 0, ConnectionTurns.MaxCost);
+        return new QueuedCommand(command, info, request, scope)
+        {
+            Cost = cost,
+            IsSingle = Turns.IsSingle,
+            MayShareRequest = mayShare,
+        };
     }
 
     private async ValueTask<bool> ChangeSession(PipelinedCommand command, RespCommandInfo info, RespRequest request)
     {
-        await _order.AddAlone(command).WaitAsync(request.Cancelled);
+        await Queued.AddForReader(command, info, request, overlaps: false).WaitAsync(request.Cancelled);
         var result = await info.Execute(request);
         // The reply to HELLO is in the version that it has selected.
         (command.Version, command.IsSilent) = (session.Version, session.ReplyMode != ReplyMode.On);
@@ -309,7 +326,7 @@ internal sealed class RespPipeline(
     /// <summary>The moment at which the command enters the pipeline places its reply among the pushes.</summary>
     private async ValueTask<bool> ChangePushes(PipelinedCommand command, RespCommandInfo info, RespRequest request)
     {
-        await _order.AddAlone(command, overlaps: true).WaitAsync(request.Cancelled);
+        await Queued.AddForReader(command, info, request, overlaps: true).WaitAsync(request.Cancelled);
         if (info.Pushes == PushEffect.Starts) Enqueue(command);
         command.Execute(info, request);
         if (info.Pushes == PushEffect.Ends) Enqueue(command);
@@ -490,37 +507,6 @@ internal sealed class RespPipeline(
         }
     }
 
-    /// <summary>Returns the end of the earlier commands that a command must wait for, or null if there are none.</summary>
-    private Task? EarlierOf(PipelinedCommand command, RespCommandInfo info, RespRequest request, long argumentBytes)
-    {
-        var isClusterPort = session.Slots is not null;
-        var origin = command.Origin = new() { KeepsSlots = isClusterPort, Share = isClusterPort ? session.Share : null };
-        var (range, arguments) = request.Transaction is { } transaction
-            ? (KeyPositions.All, transaction.Keys)
-            : info.LocateKeys(request.Arguments);
-        var keys = range.CountOf(arguments.Count);
-        var awaitsEarlier =
-            request.Transaction?.Commands.Any(queued => queued.Info.AwaitsEarlier?.Invoke(queued.Command.Arguments) == true)
-            ?? info.AwaitsEarlier?.Invoke(arguments) == true;
-        if (awaitsEarlier || request.Blocking is not null || info.Has(CommandFlags.TouchesAnyKey) || keys > ManyKeys
-            || argumentBytes > LargeBytes)
-            return _order.AddAlone(command);
-        var usesWholeTags = request.Transaction?.Commands.Exists(queued => queued.Info.Has(CommandFlags.UsesColocatedKeys))
-            ?? info.Has(CommandFlags.UsesColocatedKeys);
-        if (usesWholeTags && (keys == 0 || commands.ColocatesAllKeys(request.Bucket))) return _order.AddAlone(command);
-        Span<CommandOrder.KeyHash> hashes = stackalloc CommandOrder.KeyHash[keys];
-        var (count, last) = (0, range.LastOf(arguments.Count));
-        var hasOneTag = true;
-        for (var i = range.First; i <= last; i += range.Step)
-        {
-            hashes[count] = CommandOrder.HashOf(arguments[i - 1].Span);
-            hasOneTag &= hashes[count++].Tag == hashes[0].Tag || arguments[i - 1].IsEmpty;
-        }
-        if (!usesWholeTags || origin.KeepsSlots || (hasOneTag && commands.Scripts.KeepsToTag(info, request, origin)))
-            return _order.Add(command, hashes[..count], usesWholeTags);
-        return request.Transaction is null ? _order.AddToSequence(command) : _order.AddAlone(command);
-    }
-
     private void SetReservation(PipelinedCommand command, long bytes)
     {
         memory.Change(bytes - command.NodeBytes);
@@ -581,5 +567,5 @@ internal sealed class RespPipeline(
     /// <summary>A command that may run once its memory is reserved.</summary>
     private readonly record struct Admitted(
         RespCommand Command, RespCommandInfo Info, CommandStatistics? Statistics, RespTransaction? Transaction, int Keys,
-        long ArgumentBytes, int Slots, long Bytes);
+        long ArgumentBytes, int Slots, long Bytes, bool HasMoreInput);
 }

@@ -8,6 +8,7 @@ using KvStore.Listeners.Http;
 using KvStore.Listeners.Keys;
 using KvStore.Listeners.Requests;
 using KvStore.Listeners.Resp;
+using KvStore.Listeners.Resp.Ordering;
 using KvStore.Listeners.Tests.Resp;
 using KvStore.Node.Actors;
 using KvStore.Node.Calls;
@@ -145,14 +146,18 @@ public sealed class RequestBatchingSpec : ActorSpec
         var command = RespCommandGroup.Server.Sync("ONE", 2, CommandFlags.None, "", _ => RespReply.Ok) with { TryStart = Hold };
         using var memory = new ConnectionMemory(limits);
         using var metrics = new ListenerMetrics();
-        var pipeline =
-            new RespPipeline(TestAccounts.Table([command]), TestAccounts.Session(), pipe.Writer, limits, memory, metrics);
+        var table = TestAccounts.Table([command]);
+        var pipeline = new RespPipeline(table, TestAccounts.Session(), pipe.Writer, limits, memory, metrics)
+        {
+            Queued = new CommandQueue(new ConnectionTurns(gate: null, _loop), _loop, TimeProvider.System),
+        };
         var writing = pipeline.WriteReplies(default);
         var value = new string('v', 5000);
         Reply[] replies = [Reply.Ok, Reply.None, new Reply.Bytes(Encoding.ASCII.GetBytes(value)), new Reply.Integer(-7)];
         for (byte key = 0; key < replies.Length; key++)
             await pipeline.Begin(new RespCommand("ONE", [new[] { key }]), hasMoreInput: true, default);
         pipeline.EndRun();
+        Assert.True(_loop.RunOne());
         Assert.Equal(replies.Length * RequestMemory.MinRequestBytes, node.Held);
 
         for (var i = replies.Length - 1; i >= 0; i--) callers[i].OnOutcome(replies[i], pipeline.Time.GetTimestamp());

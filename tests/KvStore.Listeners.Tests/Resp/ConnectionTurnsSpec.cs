@@ -2,6 +2,7 @@ using System.IO.Pipelines;
 using System.Net;
 using System.Net.Sockets;
 using KvStore.Listeners.Resp;
+using KvStore.Listeners.Resp.Ordering;
 using KvStore.Node.Overload;
 using KvStore.Transport.Loop;
 using Microsoft.AspNetCore.Connections;
@@ -24,17 +25,18 @@ public sealed class ConnectionTurnsSpec : ActorSpec
         var pipeline =
             new RespPipeline(TestAccounts.Table([]), TestAccounts.Session(), new Pipe().Writer, limits, memory, metrics);
         var command = new PipelinedCommand(pipeline, "SET", RespVersion.Resp2, 0);
+        var turns = new ConnectionTurns(gate, ThreadPoolQueue.Instance, socket);
+        var queue = new CommandQueue(turns, ThreadPoolQueue.Instance, TimeProvider.System);
+        var scope = new CommandScope(CommandScope.Sharing.Alone, CommandScope.Extent.None);
 
-        Task<bool> started;
         using (new FullGate(gate))
         {
-            started = new ConnectionTurns(gate, ThreadPoolQueue.Instance, socket)
-                .Start(command, info: null!, request: default, keys: 1, earlier: null).AsTask();
+            _ = queue.Add(new QueuedCommand(command, info: null!, request: default, scope) { Cost = 1 }, hasMoreInput: false);
             client.Close(timeout: 0);
             Assert.True(socket.Poll(HangGuard.Timeout, SelectMode.SelectError));
         }
 
-        await Assert.ThrowsAsync<ConnectionAbortedException>(() => started);
+        await command.End.WaitAsync(HangGuard.Timeout);
         Assert.Throws<ConnectionAbortedException>(() => command.TakeReply());
     }
 }

@@ -1,5 +1,7 @@
 using System.Text;
+using KvStore.Listeners.Resp;
 using KvStore.Node.Memory;
+using Microsoft.Extensions.DependencyInjection;
 
 namespace KvStore.Listeners.Tests.Resp;
 
@@ -70,7 +72,7 @@ public sealed class ReservedRepliesSpec(LargeValueNode node) : IClassFixture<Lar
     public void An_idle_node_sends_a_second_request_only_for_a_reply_over_one_MiB(int bytes, int requests)
     {
         using var client = new RespConnection(node.Port);
-        var (gateway, sent) = (node.Spaces.Gateway, 0);
+        var (gateway, sent) = (node.Services.GetRequiredService<RespListener>().Spaces.Gateway, 0);
         client.Require("SET", "a", Value[..bytes]);
         gateway.WriteObserver = (_, _) => sent++;
         client.Require("GETDEL", "a");

@@ -3,6 +3,8 @@ using System.Runtime.CompilerServices;
 using System.Text;
 using KvStore.Commands;
 using KvStore.Listeners.Resp;
+using KvStore.Listeners.Resp.Ordering;
+using KvStore.Transport.Loop;
 using Microsoft.AspNetCore.Connections;
 
 namespace KvStore.Listeners.Tests.Resp;
@@ -43,14 +45,13 @@ public sealed class RespPipelineSpec : IDisposable
                 Command("WRITE", KeyPositions.One, CommandFlags.Stores),
                 RespCommandGroup.Server.Sync("OK", -1, CommandFlags.None, "", _ => RespReply.Ok),
             ]);
-        _pipeline = new RespPipeline(_table, _session, _pipe.Writer, new RespLimits(), _memory, _metrics);
+        _pipeline = NewPipeline(new RespLimits());
     }
 
     [Fact]
     public async Task Commands_on_different_keys_run_side_by_side_and_are_answered_in_order()
     {
-        await Send("ONE", A);
-        await Send("ONE", B);
+        await SendTogether([$"ONE {A}", $"ONE {B}"]);
         Assert.Equal([$"ONE {A}", $"ONE {B}"], _begun.Keys);
 
         End($"ONE {B}");
@@ -59,16 +60,25 @@ public sealed class RespPipelineSpec : IDisposable
     }
 
     [Fact]
-    public async Task A_command_begins_when_the_one_before_it_on_its_key_has_ended()
+    public async Task Commands_that_arrive_during_a_run_start_together_when_it_has_ended()
     {
         await Send("ONE", A);
-        await Send("MANY", B, A);
+        await Send("ONE", B);
         await Send("ONE", C);
+        Assert.Equal([$"ONE {A}"], _begun.Keys);
+
+        End($"ONE {A}");
+        Assert.Equal([$"ONE {A}", $"ONE {B}", $"ONE {C}"], _begun.Keys);
+    }
+
+    [Fact]
+    public async Task A_command_begins_when_the_one_before_it_on_its_key_has_ended()
+    {
+        await SendTogether([$"ONE {A}", $"MANY {B} {A}", $"ONE {C}", $"ONE {B}"]);
         Assert.Equal([$"ONE {A}", $"ONE {C}"], _begun.Keys);
 
         End($"ONE {A}");
         Assert.Contains($"MANY {B} {A}", _begun.Keys);
-        await Send("ONE", B);
         Assert.DoesNotContain($"ONE {B}", _begun.Keys);
         End($"MANY {B} {A}");
         Assert.Contains($"ONE {B}", _begun.Keys);
@@ -178,12 +188,13 @@ public sealed class RespPipelineSpec : IDisposable
     public async Task No_more_commands_start_while_the_memory_of_the_connection_is_used_up()
     {
         WithLittleRoom();
-        foreach (var key in Apart[1..]) await Send("ONE", key);
+        await SendTogether([.. Apart[1..].Select(key => $"ONE {key}")]);
         var oneMore = Send("ONE", Apart[0]);
         Assert.False(oneMore.IsCompleted);
 
         End($"ONE {Apart[5]}");
         await oneMore;
+        foreach (var key in Apart[1..].Except([Apart[5]])) End($"ONE {key}");
         Assert.Contains($"ONE {Apart[0]}", _begun.Keys);
     }
 
@@ -191,7 +202,7 @@ public sealed class RespPipelineSpec : IDisposable
     public async Task While_replies_are_unsent_beyond_the_budget_no_more_commands_begin()
     {
         WithLittleRoom();
-        foreach (var key in Apart[1..]) await Send("ONE", key);
+        await SendTogether([.. Apart[1..].Select(key => $"ONE {key}")]);
         foreach (var key in Apart[1..]) _begun[$"ONE {key}"].SetResult(new RespReply.Bulk(new byte[4000]));
         var oneMore = Send("ONE", Apart[0]);
         Assert.False(oneMore.IsCompleted);
@@ -223,7 +234,7 @@ public sealed class RespPipelineSpec : IDisposable
     public async Task A_value_that_is_too_large_is_refused_before_its_command_waits_for_anything()
     {
         WithLittleRoom();
-        foreach (var key in Apart[1..]) await Send("ONE", key);
+        await SendTogether([.. Apart[1..].Select(key => $"ONE {key}")]);
         await Send("WRITE", Apart[1], new string('v', 1001));
         Assert.DoesNotContain(_begun.Keys, name => name.StartsWith("WRITE", StringComparison.Ordinal));
 
@@ -300,13 +311,31 @@ public sealed class RespPipelineSpec : IDisposable
         return new ValueTask<RespResult>(end.Task);
     }
 
-    private Task<bool> Send(string name, params string[] arguments) => _pipeline.Begin(
+    private Task<bool> Send(string name, params string[] arguments) => Send(name, arguments, hasMoreInput: false);
+
+    private Task<bool> Send(string name, string[] arguments, bool hasMoreInput) => _pipeline.Begin(
         new RespCommand(name, [.. arguments.Select(a => (ReadOnlyMemory<byte>)Encoding.ASCII.GetBytes(a))]),
-        hasMoreInput: false, default).AsTask();
+        hasMoreInput, default).AsTask();
+
+    /// <summary>Sends commands as if they had been read at once.</summary>
+    private async Task SendTogether(string[] lines)
+    {
+        for (var i = 0; i < lines.Length; i++)
+        {
+            var words = lines[i].Split(' ');
+            await Send(words[0], words[1..], hasMoreInput: i < lines.Length - 1);
+        }
+    }
 
     private void End(string name) => _begun[name].SetResult(new RespReply.Simple(name));
 
-    private void WithLittleRoom() => _pipeline = new RespPipeline(_table, _session, _pipe.Writer, LittleRoom, _memory, _metrics);
+    private void WithLittleRoom() => _pipeline = NewPipeline(LittleRoom);
+
+    private RespPipeline NewPipeline(RespLimits limits) => new(_table, _session, _pipe.Writer, limits, _memory, _metrics)
+    {
+        Queued = new CommandQueue(
+            new ConnectionTurns(gate: null, ThreadPoolQueue.Instance), new InlineQueue(), TimeProvider.System),
+    };
 
     private async Task WriteToTheEnd()
     {
@@ -320,5 +349,15 @@ public sealed class RespPipelineSpec : IDisposable
         await WriteToTheEnd();
         var all = await _pipe.Reader.ReadAtLeastAsync(int.MaxValue);
         return Encoding.Latin1.GetString(System.Buffers.BuffersExtensions.ToArray(all.Buffer));
+    }
+
+    /// <summary>Starts the next run at once. Nothing need be deferred, because every input ends with a command on keys.</summary>
+    private sealed class InlineQueue : IWorkQueue
+    {
+        public void Post(IThreadPoolWorkItem work) => work.Execute();
+
+        public void Defer(IThreadPoolWorkItem work)
+        {
+        }
     }
 }

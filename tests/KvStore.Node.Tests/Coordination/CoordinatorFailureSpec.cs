@@ -24,6 +24,8 @@ public sealed class CoordinatorFailureSpec() : ActorSpec(TestNodes.ConfigOf(Test
 
     private sealed class FailingRequest : ClientProtocol.ILeaderRequest, INoSerializationVerificationNeeded
     {
+        public bool IsLatched { get; set; }
+
         public RequestId Request => default;
 
         public BucketKey Key => throw new InvalidOperationException("injected");

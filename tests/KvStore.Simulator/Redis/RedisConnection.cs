@@ -3,6 +3,7 @@ using System.Runtime.InteropServices;
 using System.Text;
 using KvStore.Simulator.Redis.Ordering;
 using KvStore.Simulator.Worlds;
+using Microsoft.AspNetCore.Connections;
 
 namespace KvStore.Simulator.Redis;
 
@@ -55,6 +56,9 @@ internal sealed class RedisConnection : IPipelinePort
         Send(command);
         return Receive();
     }
+
+    /// <summary>Breaks the connection. Input that has not arrived is lost.</summary>
+    public void Abort() => _socket.Abort(new ConnectionAbortedException());
 
     /// <summary>Closes the sending side. Replies still arrive until the node closes the connection.</summary>
     public void Close() => _socket.ShutDown();

@@ -36,7 +36,7 @@ internal sealed class SimulatedListener : PipeScheduler, IWorkQueue
         (_world, _process, _node, Random) = (world, process, node, process.Random.Fork("listener"));
         var runtime = new ListenerRuntime(
             new SimulatedTime(process), () => process.Monotonic, new Random(Random.Next(int.MaxValue)));
-        Spaces = KeySpaces.For(node, Metrics, this, runtime);
+        Spaces = KeySpaces.ForRedis(node, Metrics, this, runtime);
         Connections = new RespConnections(max: int.MaxValue, runtime);
     }
 

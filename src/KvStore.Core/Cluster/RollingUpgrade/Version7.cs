@@ -40,6 +40,9 @@ internal static class Version7
     /// <summary>Whether a connection's consecutive commands on one key can share a request.</summary>
     public static bool RunsSequences(int level) => IsReached(level);
 
+    /// <summary>Whether the other nodes take part in the latches that order a pipeline.</summary>
+    public static bool SharesLatches(int level) => IsReached(level);
+
     /// <summary>Whether a journal's requests can carry the fence of their writer.</summary>
     public static bool FencesWriters(int level) => IsReached(level);
 

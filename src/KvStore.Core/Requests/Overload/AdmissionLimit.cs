@@ -81,6 +81,14 @@ internal sealed class AdmissionLimit(TimeSpan timeout, int ceiling)
         Advance(now);
     }
 
+    /// <summary>Removes requests that were counted while they waited. That wait says nothing about capacity.</summary>
+    public void OnWithdrawn(int count, TimeSpan sentAt)
+    {
+        if (sentAt < _old.Since) _stalled = Math.Max(0, _stalled - count);
+        else if (sentAt < _young.Since) _old.Open -= count;
+        else _young.Open -= count;
+    }
+
     /// <summary>A quorum does not wait for the slowest replica, so the delay of requests does not show that it lags.</summary>
     public Pressure OnReplicas(in ReplicaLag replicas)
     {

@@ -119,7 +119,7 @@ internal sealed class BlockingCommands(KeyAccess keys)
         if (!_clients.TryAdd(client)) return RespArguments.Error(TooManyWaiting);
         try
         {
-            var first = await wait.LookFirst();
+            var first = await wait.LookInOrder(wakeUps: null);
             return KeyWait.IsNothing(first) || KeyWait.MayRetry(first)
                 ? await Block(request, client, wait, hasLooked: KeyWait.IsNothing(first), began)
                 : Replies.Of(first);
@@ -146,7 +146,7 @@ internal sealed class BlockingCommands(KeyAccess keys)
             request.Session.Login.Review();
             if (connection.Interrupted.IsCompleted || Left() <= 0) return connection.GiveUp(RespReply.NullArray);
             if (!_clients.BeginLook(client) && hasLooked) continue;
-            var outcome = await (hasLooked ? wait.LookAgain(client.Taken) : wait.LookFirst());
+            var outcome = await wait.LookInOrder(hasLooked ? client.Taken : null);
             hasFailed = KeyWait.MayRetry(outcome);
             if (!hasFailed && !KeyWait.IsNothing(outcome)) return Replies.Of(outcome);
             // An interruption may have cut the look short, and the next waiter must then get its wake-ups.

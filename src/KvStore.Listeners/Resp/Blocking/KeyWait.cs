@@ -2,7 +2,9 @@ using KvStore.Commands;
 using KvStore.Core.Announcements;
 using KvStore.Core.Buckets;
 using KvStore.Core.Identity;
+using KvStore.Core.Latches;
 using KvStore.Listeners.Keys;
+using KvStore.Listeners.Resp.Ordering;
 
 namespace KvStore.Listeners.Resp.Blocking;
 
@@ -14,6 +16,8 @@ namespace KvStore.Listeners.Resp.Blocking;
 internal abstract class KeyWait(KeyValueGateway gateway, RespRequest request, BucketDefinition bucket, WaitTarget[] targets)
 {
     protected static readonly Outcome<Reply> Nothing = Reply.None;
+
+    private LatchKey[]? _latchKeys;
 
     public WaitTarget[] Targets => targets;
 
@@ -49,6 +53,20 @@ internal abstract class KeyWait(KeyValueGateway gateway, RespRequest request, Bu
     /// <summary>Whether an attempt has certainly done nothing, and may succeed later.</summary>
     public static bool MayRetry(Outcome<Reply> outcome) => CodeOf(outcome) is "TRYAGAIN" or "BUSY";
 
+    /// <summary>Makes a look while no pipeline uses the command's keys.</summary>
+    /// <param name="wakeUps">Null for the first look.</param>
+    public async Task<Outcome<Reply>> LookInOrder(WakeUp[]? wakeUps)
+    {
+        using var latches = gateway.Latches is { } ofNode ? new AwaitedLatches(ofNode, gateway.Queue) : null;
+        if (latches?.Take(_latchKeys ??= LatchKeys()) is { IsCompleted: false } granted)
+        {
+            await granted;
+            if (MustTakeNothing) return Nothing;
+        }
+
+        return await (wakeUps is null ? LookFirst() : LookAgain(wakeUps));
+    }
+
     /// <summary>Runs the command as if it did not block.</summary>
     public abstract Task<Outcome<Reply>> LookFirst();
 
@@ -80,4 +98,11 @@ internal abstract class KeyWait(KeyValueGateway gateway, RespRequest request, Bu
     protected static WaitTarget[] TargetsOf(
         BucketName bucket, IEnumerable<ReadOnlyMemory<byte>> keys, Func<int, string> queue, WaitKind kind) =>
         [.. keys.Select((key, i) => new WaitTarget(new BucketKey(bucket, Key.Create(key)), queue(i), kind))];
+
+    /// <summary>The destination of a move is among the keys, but not among the targets.</summary>
+    private LatchKey[] LatchKeys()
+    {
+        var command = CommandTable.Find(request.Name)!;
+        return [.. command.KeysAmong(request.Arguments).Select(key => LatchKey.Of(bucket.Name, key.Span, command.IsWrite))];
+    }
 }

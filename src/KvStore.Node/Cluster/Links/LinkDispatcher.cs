@@ -22,6 +22,7 @@ internal sealed class LinkDispatcher
     private volatile IActorRef? _decisions;
     private volatile IActorRef? _announcements;
     private volatile IActorRef? _pauses;
+    private volatile IActorRef? _latches;
     private volatile IActorRef? _clusterJoin;
     private volatile IActorRef? _storage;
     private volatile ReplicaTable? _table;
@@ -92,6 +93,12 @@ internal sealed class LinkDispatcher
         set => _pauses = value;
     }
 
+    public IActorRef? Latches
+    {
+        get => _latches;
+        set => _latches = value;
+    }
+
     public IActorRef? Hints
     {
         get => _hints;
@@ -135,6 +142,7 @@ internal sealed class LinkDispatcher
     public IActorRef? For(IWireMessage message) => message switch
     {
         LeaderProtocol.RoutedRequest => Coordinator,
+        LatchProtocol.LatchUpdate => Latches,
         LogProtocol.IForLog forLog => _logs?.For(forLog.Partition),
         LogProtocol.RelayedRequest => Coordinator,
         ReplicaProtocol.FillReplica or ReplicaProtocol.MoveStrongData => Handoff,

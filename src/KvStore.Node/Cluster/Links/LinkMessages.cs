@@ -203,9 +203,9 @@ internal sealed class LinkMessages(
     private void OnNoRecipient(IWireMessage message, PeerReplyAddress? replyTo)
     {
         log.Debug("No local actor handles {Message}", message.GetType().Name);
-        if (replyTo is not null
-            && message is ClientProtocol.IClientRequest or LeaderProtocol.RoutedRequest or LogProtocol.RelayedRequest)
-            Refuse(replyTo.Request, message, Refusal.Unreachable);
+        var delaysClient = message is ClientProtocol.IClientRequest or LeaderProtocol.RoutedRequest or LogProtocol.RelayedRequest
+            or LatchProtocol.LatchUpdate;
+        if (replyTo is not null && delaysClient) Refuse(replyTo.Request, message, Refusal.Unreachable);
     }
 
     /// <summary>

@@ -12,6 +12,7 @@ using KvStore.Node.Actors;
 using KvStore.Node.Announcements;
 using KvStore.Node.Clocks;
 using KvStore.Node.Gossip;
+using KvStore.Node.Latches;
 using KvStore.Node.Links;
 using KvStore.Node.Membership;
 using KvStore.Node.Memory;
@@ -96,6 +97,9 @@ internal sealed record RequestContext(
     public BucketUses Sizes { get; init; } = new();
 
     public WriteGate Writes { get; init; } = new();
+
+    /// <summary>The node creates it before it starts the actors that share it.</summary>
+    public NodeLatches Latches => field ??= new NodeLatches(Self, Alarms.Scheduler, TellAfterOthers);
 
     public NodeAnnouncements Announcements { get; init; } = new();
 

@@ -147,6 +147,23 @@ internal sealed class AdmissionGate(IScheduler time, TimeSpan timeout, int ceili
         }
     }
 
+    /// <summary>Counts admitted requests that must wait before they start. Returns the time for <see cref="OnResumed"/>.</summary>
+    public TimeSpan OnDelayed(int count)
+    {
+        Interlocked.Add(ref _unsent, count);
+        return OnSent(count);
+    }
+
+    /// <summary>Reports that delayed requests have been queued, or will never be.</summary>
+    public void OnResumed(int count, TimeSpan delayedAt)
+    {
+        lock (_lock)
+        {
+            _limit.OnWithdrawn(count, delayedAt);
+            Serve(Now);
+        }
+    }
+
     public Pressure OnReplicas(ReplicaLag replicas)
     {
         lock (_lock)
@@ -217,10 +234,10 @@ internal sealed class AdmissionGate(IScheduler time, TimeSpan timeout, int ceili
         {
             StageMeter.Enter(Stage.Port);
             SetResult(_given);
-            OnResumed(_given);
+            OnGiven(_given);
         }
 
-        protected virtual void OnResumed(T given)
+        protected virtual void OnGiven(T given)
         {
         }
     }
@@ -228,6 +245,6 @@ internal sealed class AdmissionGate(IScheduler time, TimeSpan timeout, int ceili
     /// <summary>The waiter continues inline, so its requests are counted before the turn's slots are free again.</summary>
     private sealed class Turn(AdmissionGate gate, IWorkQueue queue) : Waiter<int>(queue)
     {
-        protected override void OnResumed(int given) => gate.OnTurnTaken(given);
+        protected override void OnGiven(int given) => gate.OnTurnTaken(given);
     }
 }

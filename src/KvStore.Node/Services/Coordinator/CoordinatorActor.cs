@@ -166,7 +166,7 @@ internal sealed class CoordinatorActor : UntypedActor
             case WaitingRequest.Resumed resumed: _intake.OnResumed(resumed); break;
             case TransactionsActor.AwaitRelease released: _intake.OnReleased(released); break;
             case TransactionsActor.Run transaction: _context.Transactions().Tell(transaction, sender); break;
-            case ClientProtocol.ListKeys list: _buckets.OnList(new RequestEnvelope(list, origin, sender)); break;
+            case ClientProtocol.ListKeys list: _intake.OnList(new RequestEnvelope(list, origin, sender)); break;
             case CountKeys count: _buckets.OnCount(count, sender); break;
             case ClientProtocol.ChangeBucket change: _buckets.OnChangeBucket(change, sender); break;
             case AnnouncementProtocol.Watch watch: _context.Announcements.Actor.Tell(watch, sender); break;

@@ -22,11 +22,14 @@ internal sealed class RequestIntake(
     private readonly RequestContext _context = shard.Context;
     private readonly WriteGate.Entrance _entrance = shard.Context.Writes.NewEntrance();
 
-    /// <summary>A read needs no leader, so it runs on the node that has received it.</summary>
-    public void OnGet(in RequestEnvelope envelope, bool hasWaited = false)
+    public void OnGet(in RequestEnvelope envelope)
     {
-        var target = validator.Validate(envelope);
-        if (target is not null) runner.Read(envelope, target.Value, hasWaited);
+        if (LatchedRequest.Enter(shard, envelope) is not null) Read(envelope, hasWaited: false);
+    }
+
+    public void OnList(in RequestEnvelope envelope)
+    {
+        if (LatchedRequest.Enter(shard, envelope) is not null) buckets.OnList(envelope);
     }
 
     /// <summary>Handles a put, a command or a request on a strong key, from a port or forwarded by another node.</summary>
@@ -40,7 +43,7 @@ internal sealed class RequestIntake(
             envelope.Reply(ClientProtocol.BadRequest.Temporary(request.Request, isolation));
         else if (request is ClientProtocol.RunCommand command && WhyOnlyForNodes(command) is { } refusal)
             envelope.Refuse(refusal);
-        else StartUnlessPaused(request, envelope);
+        else if (LatchedRequest.Enter(shard, envelope) is { } latched) StartUnlessPaused(request, latched);
     }
 
     public void OnInternal(InternalCommand own, IActorRef sender)
@@ -62,17 +65,17 @@ internal sealed class RequestIntake(
         var envelope = released.Envelope;
         var budget = Times.Longest(released.Deadline - shard.Now, TimeSpan.Zero);
         if (envelope.Request is ClientProtocol.Put put) routing.RouteWithin(envelope, put.StartBy ?? released.Deadline, budget);
-        else OnGet(envelope with { Request = (ClientProtocol.Get)envelope.Request with { Budget = budget } }, hasWaited: true);
+        else Read(envelope with { Request = (ClientProtocol.Get)envelope.Request with { Budget = budget } }, hasWaited: true);
     }
 
-    /// <summary>Repeats a request that has waited for a ring, or for the end of a pause.</summary>
+    /// <summary>Repeats a request that has waited for a ring, a latch or the end of a pause.</summary>
     public void OnResumed(WaitingRequest.Resumed resumed)
     {
         var (envelope, budget) = resumed;
         switch (envelope.Request)
         {
             case ClientProtocol.Get get:
-                OnGet(envelope with { Request = get with { Budget = budget } });
+                Read(envelope with { Request = get with { Budget = budget } }, hasWaited: false);
                 break;
             case ClientProtocol.ListKeys list:
                 buckets.OnList(envelope with { Request = list with { Budget = budget } });
@@ -94,6 +97,13 @@ internal sealed class RequestIntake(
         var isInternalKind = command.Kind is InvocationKind.TransactionStep or InvocationKind.Evict
             || (command.Kind == InvocationKind.Rows && !RowRequest.IsOpenToClients(command.Invocation));
         return isInternalKind ? "The command is damaged. Nothing was done." : null;
+    }
+
+    /// <summary>A read needs no leader, so it runs on the node that has received it.</summary>
+    private void Read(in RequestEnvelope envelope, bool hasWaited)
+    {
+        var target = validator.Validate(envelope);
+        if (target is not null) runner.Read(envelope, target.Value, hasWaited);
     }
 
     private void StartUnlessPaused(ClientProtocol.ILeaderRequest request, in RequestEnvelope envelope)

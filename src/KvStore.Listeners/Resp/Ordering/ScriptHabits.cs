@@ -3,7 +3,7 @@ using KvStore.Commands;
 using KvStore.Core.Binary;
 using KvStore.Listeners.Keys;
 
-namespace KvStore.Listeners.Resp;
+namespace KvStore.Listeners.Resp.Ordering;
 
 /// <summary>
 /// Remembers which scripts have always kept to the tag of their declared keys. Only those run beside a connection's commands on

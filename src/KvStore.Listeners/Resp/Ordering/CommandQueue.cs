@@ -1,0 +1,246 @@
+using System.Runtime.InteropServices;
+using KvStore.Core.Latches;
+using KvStore.Core.Placement;
+using KvStore.Listeners.Keys;
+using KvStore.Node.Latches;
+using KvStore.Transport.Loop;
+using static KvStore.Listeners.Resp.Ordering.CommandScope;
+
+namespace KvStore.Listeners.Resp.Ordering;
+
+/// <summary>
+/// Divides one connection's commands into <see cref="CommandRun"/>s, and starts each when the previous one has ended. The reader
+/// adds commands, and whichever thread ends a run continues.
+/// <para>Invariants: (1) at most one run is unfinished; (2) a run starts whole or not at all, and none starts after one that was
+/// dropped, so a prefix of a lost connection's commands takes effect; (3) a run does not start after it has waited for one
+/// request timeout for its turn, or has waited while its connection was reset. Its client may have given up, and written a newer
+/// value elsewhere.</para>
+/// </summary>
+/// <param name="turns">Admits the runs.</param>
+/// <param name="queue">Continues after a wait.</param>
+/// <param name="time">The clock of the commands' timestamps.</param>
+internal sealed class CommandQueue(ConnectionTurns turns, IWorkQueue queue, TimeProvider time) : IThreadPoolWorkItem
+{
+    /// <summary>A run that has waited for less starts even if its client has left, like one that never waits.</summary>
+    private static readonly TimeSpan BriefWait = TimeSpan.FromMilliseconds(100);
+
+    private readonly Lock _lock = new();
+    private readonly Queue<QueuedCommand> _waiting = new();
+    private readonly List<LatchKey> _keys = [];
+
+    /// <summary>Null unless the reader waits for the next run to begin.</summary>
+    private TaskCompletionSource? _room;
+
+    private Phase _phase;
+    private int _waitingCost;
+    private bool _isAbandoned;
+
+    /// <summary>Whether the reader's last command may overlap the next one. Only the reader uses it.</summary>
+    private bool _lastOverlaps;
+
+    private enum Phase : byte
+    {
+        Idle,
+
+        /// <summary>Commands wait, and the next run starts from the work queue or with the end of the input.</summary>
+        Scheduled,
+
+        Running,
+    }
+
+    /// <summary>Null if no other connection is ordered with this one.</summary>
+    public NodeLatches? Latches { get; init; }
+
+    /// <summary>Null if each command has a request of its own.</summary>
+    public SequenceRunner? Sequences { get; init; }
+
+    public ConnectionTurns Turns => turns;
+
+    public IWorkQueue Queue => queue;
+
+    public TimeProvider Time => time;
+
+    /// <summary>Adds a command. Returns null, or a task that the reader must await before it adds another.</summary>
+    /// <param name="command">The next command.</param>
+    /// <param name="hasMoreInput">Whether further commands may follow at once, and join its run.</param>
+    public Task? Add(QueuedCommand command, bool hasMoreInput)
+    {
+        _lastOverlaps = false;
+        Task? room = null;
+        bool mayGrow;
+        lock (_lock)
+        {
+            _waiting.Enqueue(command);
+            _waitingCost += command.Cost;
+
+            // During an overload, further commands stay in the socket, where they hold none of the node's memory. Behind a
+            // blocking command the reader must go on, to notice a disconnect.
+            var fillsTurn = _waitingCost >= ConnectionTurns.MaxTurn && turns.IsOverloaded && command.Request.Blocking is null;
+            if (fillsTurn) room = (_room ??= new TaskCompletionSource()).Task;
+            mayGrow = hasMoreInput && !fillsTurn && _waitingCost < ConnectionTurns.MaxCost;
+            if (_phase == Phase.Running || (_phase == Phase.Scheduled && mayGrow)) return room;
+            _phase = mayGrow ? Phase.Scheduled : Phase.Running;
+        }
+
+        if (mayGrow) queue.Defer(this);
+        else StartNext();
+        return room;
+    }
+
+    /// <summary>Adds a command that the reader runs itself, and alone. The result completes when it may.</summary>
+    /// <param name="command">The command.</param>
+    /// <param name="info">Its definition.</param>
+    /// <param name="request">Its arguments.</param>
+    /// <param name="overlaps">Whether it may start while the previous one runs, if that overlaps too.</param>
+    public Task AddForReader(PipelinedCommand command, RespCommandInfo info, in RespRequest request, bool overlaps)
+    {
+        var mayStartNow = overlaps && _lastOverlaps;
+        var turn = new TaskCompletionSource();
+        var scope = new CommandScope(Sharing.Alone, Extent.None);
+        _ = Add(new QueuedCommand(command, info, request, scope) { Turn = turn }, hasMoreInput: false);
+        _lastOverlaps = overlaps;
+        return mayStartNow ? Task.CompletedTask : turn.Task;
+    }
+
+    public void OnRunEnded()
+    {
+        lock (_lock)
+        {
+            _phase = _waiting.Count == 0 ? Phase.Idle : Phase.Scheduled;
+            if (_phase == Phase.Idle) return;
+        }
+
+        queue.Post(this);
+    }
+
+    /// <summary>Returns whether a run that begins with this command must be dropped, because its client has left.</summary>
+    public bool MustDrop(QueuedCommand first)
+    {
+        // A blocking command would take an element that no client receives.
+        var hasWaited = first.Request.Blocking is not null || time.GetElapsedTime(first.Command.StartedAt) >= BriefWait;
+        return _isAbandoned |= hasWaited && turns.IsGone(first.Request);
+    }
+
+    void IThreadPoolWorkItem.Execute()
+    {
+        lock (_lock)
+        {
+            if (_phase != Phase.Scheduled) return;
+            _phase = Phase.Running;
+        }
+
+        StartNext();
+    }
+
+    /// <summary>A script may use any key of its tag, so it waits for a command with that tag, and is waited for.</summary>
+    private static bool AreSequential(QueuedCommand first, QueuedCommand second) =>
+        (first.Scope.Reach == Extent.Tags || second.Scope.Reach == Extent.Tags)
+        && HashSlot.TagOf(first.KeyAt(0)).SequenceEqual(HashSlot.TagOf(second.KeyAt(0)));
+
+    private void StartNext()
+    {
+        QueuedCommand first;
+        int cost;
+        lock (_lock)
+        {
+            first = _waiting.Peek();
+            cost = first.Scope.Company == Sharing.Alone ? first.Cost : Math.Min(_waitingCost, ConnectionTurns.MaxCost);
+        }
+
+        if (_isAbandoned || turns.TryAdmit(cost, first.IsSingle)) Start(ConnectionTurns.MaxCost);
+        else _ = StartInTurn(first, cost);
+    }
+
+    private async Task StartInTurn(QueuedCommand first, int cost)
+    {
+        var slots = await turns.Wait(first.Cost, cost);
+        _isAbandoned |= turns.IsGone(first.Request);
+        var isInterrupted = first.Request.Blocking is { Interrupted.IsCompleted: true };
+        if (_isAbandoned || (slots > 0 && !isInterrupted)) Start(Math.Max(slots, first.Cost));
+        else Refuse();
+    }
+
+    private void Start(int slots)
+    {
+        var commands = Take(slots);
+        if (commands is [{ Turn: not null } ofReader]) _ = AwaitReader(ofReader);
+        else new CommandRun(this, commands).Begin(_keys);
+        ResumeReader();
+    }
+
+    private void ResumeReader()
+    {
+        if (Volatile.Read(ref _room) is null) return;
+        Interlocked.Exchange(ref _room, null)?.SetResult();
+    }
+
+    private async Task AwaitReader(QueuedCommand command)
+    {
+        var end = command.Command.End;
+        command.Turn!.SetResult();
+        await end;
+        OnRunEnded();
+    }
+
+    /// <summary>Refuses the first command, and those behind it that need a turn too. They have waited as long.</summary>
+    private void Refuse()
+    {
+        List<QueuedCommand> refused = [];
+        lock (_lock)
+        {
+            while (_waiting.TryPeek(out var next) && next.Cost > 0) refused.Add(Dequeue());
+        }
+
+        foreach (var command in refused) ConnectionTurns.Refuse(command.Command, command.Request);
+        OnRunEnded();
+        ResumeReader();
+    }
+
+    /// <summary>Removes the commands of the next run.</summary>
+    private List<QueuedCommand> Take(int slots)
+    {
+        lock (_lock)
+        {
+            var first = Dequeue();
+            var isAlone = _waiting.Count == 0 || !MayHaveCompany(first);
+            var commands = new List<QueuedCommand>(isAlone ? 1 : 1 + Math.Min(_waiting.Count, slots)) { first };
+            slots -= first.Cost;
+            while (!isAlone && _waiting.TryPeek(out var next) && next.Cost <= slots && MayJoin(commands, next))
+            {
+                slots -= next.Cost;
+                commands.Add(Dequeue());
+            }
+
+            return commands;
+        }
+    }
+
+    private QueuedCommand Dequeue()
+    {
+        var command = _waiting.Dequeue();
+        _waitingCost -= command.Cost;
+        return command;
+    }
+
+    private bool MayJoin(List<QueuedCommand> run, QueuedCommand next)
+    {
+        if (next.Scope.Company != run[0].Scope.Company) return false;
+
+        // Latches gain nothing for two commands that cannot overlap.
+        if (run is [var only] && AreSequential(only, next)) return false;
+        return MayHaveCompany(next);
+    }
+
+    /// <summary>
+    /// In a run, the commands of all connections on a busy key would wait for each other, unless they share a request. Alone,
+    /// transactions and scripts reach the key's leader together, which runs them in one batch.
+    /// </summary>
+    private bool MayHaveCompany(QueuedCommand command)
+    {
+        if (command.Scope.Company != Sharing.WithOthers) return command.Scope.Company == Sharing.WithScripts;
+        if (command.MayShareRequest || Latches is null) return true;
+        _keys.Clear();
+        command.AddLatchesTo(_keys);
+        return !Latches.IsContended(CollectionsMarshal.AsSpan(_keys));
+    }
+}

@@ -1,0 +1,159 @@
+using Akka.Actor;
+using KvStore.Core.Identity;
+using KvStore.Core.Latches;
+using KvStore.Core.RollingUpgrade;
+using KvStore.Node.Actors;
+using KvStore.Node.Calls;
+using KvStore.Node.Links;
+using KvStore.Wire;
+using static KvStore.Wire.LatchProtocol;
+
+namespace KvStore.Node.Latches;
+
+/// <summary>
+/// /user/kv/latches: exchanges the claims, grants and releases of the node's <see cref="LatchTable"/> with all other nodes, and
+/// ends the waits for those that fail. It stores nothing, and the table outlives its restarts.
+/// </summary>
+internal sealed class LatchesActor : ReceiveActor, IWithTimers
+{
+    /// <summary>The interval of its checks while runs exist. It asks a node that has been awaited this long for a reply.</summary>
+    private static readonly TimeSpan TickInterval = TimeSpan.FromMilliseconds(50);
+
+    private readonly RequestContext _context;
+    private readonly NodeLatches _latches;
+    private bool _isTicking;
+
+    public LatchesActor(RequestContext context, NodeLatches latches)
+    {
+        _context = context;
+        _latches = latches;
+        Receive<LatchUpdate>(OnUpdate);
+        Receive<Flush>(_ => Send());
+        Receive<Tick>(_ => OnTick());
+        Receive<PeerLinkActor.MessagesLost>(OnMessagesLost);
+    }
+
+    public ITimerScheduler Timers { get; set; } = null!;
+
+    public static Props Props(RequestContext context, NodeLatches latches) =>
+        LocalProps.Of(() => new LatchesActor(context, latches));
+
+    protected override void PreStart()
+    {
+        Context.System.EventStream.Subscribe(Self, typeof(PeerLinkActor.MessagesLost));
+        Send();
+    }
+
+    protected override void PostStop() => Context.System.EventStream.Unsubscribe(Self);
+
+    private void OnUpdate(LatchUpdate update)
+    {
+        using (var access = _latches.Open())
+        {
+            var now = _context.Alarms.Now;
+            foreach (var stamp in update.Released) access.Table.OnReleased(update.From, stamp);
+            foreach (var stamp in update.Granted) access.Table.OnGranted(update.From, stamp);
+            foreach (var claim in update.Claims) access.Table.OnAnnounced(update.From, claim, now);
+            if (update.NeedsReply) SendGrants(access.Table, update.From);
+        }
+
+        TickWhileBusy();
+    }
+
+    /// <summary>Replies with the requester's grants, and sends those of the other nodes.</summary>
+    private void SendGrants(LatchTable table, NodeId requester)
+    {
+        var grants = table.TakeGrants();
+        Sender.Tell(GrantOf(grants[requester]), ActorRefs.NoSender);
+        foreach (var others in grants)
+        {
+            if (others.Key != requester) _context.Peers.Link(others.Key).Tell(GrantOf(others), ActorRefs.NoSender);
+        }
+
+        LatchUpdate GrantOf(IEnumerable<ulong> stamps) =>
+            new(_context.Self, Released: [], [.. stamps], Claims: [], NeedsReply: false);
+    }
+
+    private void OnMessagesLost(PeerLinkActor.MessagesLost lost)
+    {
+        using var access = _latches.Open();
+        access.Table.Forget(lost.Peer);
+    }
+
+    private void OnTick()
+    {
+        _isTicking = false;
+        SortedSet<NodeId> awaited;
+        using (var access = _latches.Open())
+        {
+            access.Table.Expire(_context.Alarms.Now);
+            awaited = access.Table.AwaitedSince(_context.Alarms.Now - TickInterval);
+            foreach (var node in awaited.Where(IsSilent)) access.Table.Forget(node);
+        }
+
+        // Only an unanswered request shows that a node has frozen.
+        Send(asked: awaited);
+    }
+
+    private void Send(SortedSet<NodeId>? asked = null)
+    {
+        var peers = Peers();
+        using (var access = _latches.Open())
+        {
+            var claims = access.Table.Announce(peers.FindAll(peer => !IsSilent(peer)));
+            var released = access.Table.TakeReleases();
+            var grants = access.Table.TakeGrants();
+            foreach (var peer in peers)
+            {
+                var needsReply = !claims.IsEmpty || asked?.Contains(peer) == true;
+                var update = new LatchUpdate(_context.Self, released, [.. grants[peer]], claims, needsReply);
+                if (!update.IsEmpty) _context.Peers.Link(peer).Tell(update, needsReply ? Self : ActorRefs.NoSender);
+            }
+        }
+
+        TickWhileBusy();
+    }
+
+    private void TickWhileBusy()
+    {
+        if (_isTicking || !_latches.HasRuns) return;
+        _isTicking = true;
+        Timers.StartSingleTimer(Tick.Instance, Tick.Instance, TickInterval);
+    }
+
+    /// <summary>Returns the other members that this node can reach.</summary>
+    private List<NodeId> Peers()
+    {
+        var ring = _context.Ring;
+        List<NodeId> peers = [];
+        if (!Version7.SharesLatches(ring.Level)) return peers;
+        foreach (var member in ring.Members)
+        {
+            if (IsReachable(member.Id)) peers.Add(member.Id);
+        }
+
+        return peers;
+    }
+
+    private bool IsReachable(NodeId node) => _context.Peers.IsLinked(node) && _context.IsRoutable(node);
+
+    /// <summary>A node that is slow because of its disk still replies, and its clients still need their order.</summary>
+    private bool IsSilent(NodeId node)
+    {
+        if (!IsReachable(node)) return true;
+        if (!_context.IsSlow(node)) return false;
+        var patience = _context.Timeouts.SlowNode + _context.Peers.Distances.AllowanceFor(node);
+        return _context.Alarms.Now - _context.Peers.Find(node)?.OldestRequestAt >= patience;
+    }
+
+    /// <summary>The table has updates for the other nodes.</summary>
+    public sealed class Flush : ILocalMessage
+    {
+        public static readonly Flush Instance = new();
+    }
+
+    private sealed class Tick : ILocalMessage
+    {
+        public static readonly Tick Instance = new();
+    }
+}

@@ -1,0 +1,223 @@
+using Akka.Actor;
+using KvStore.Commands;
+using KvStore.Core.Buckets;
+using KvStore.Core.Calls;
+using KvStore.Core.Causality;
+using KvStore.Core.Coordination;
+using KvStore.Core.Identity;
+using KvStore.Core.Latches;
+using KvStore.Simulator.Machines;
+using KvStore.Simulator.Redis;
+using KvStore.Wire;
+using static KvStore.Simulator.Tests.Redis.RedisScript;
+
+namespace KvStore.Simulator.Tests.Ordering;
+
+/// <summary>Every kind of client sees a pipeline in order, and neither a failure nor a busy key makes the latches costly.</summary>
+public sealed class LatchesSpec
+{
+    private const int Rounds = 20;
+
+    /// <summary>This many commands on one key finish well after a single one that starts with them.</summary>
+    private const int Slow = 6;
+
+    private static readonly TimeSpan Failover = 0.6 * Second;
+
+    [Fact]
+    public void A_woken_worker_finds_the_data_of_its_job() => Run(async (_, cluster) =>
+    {
+        var producer = await cluster.Connect(0);
+        var worker = await cluster.Connect(1);
+        for (var job = 0; job < Rounds; job++)
+        {
+            var popped = worker.Ask("BRPOP jobs 0");
+            producer.Send([.. SlowWrites($"order{job}"), $"LPUSH jobs {job}"]);
+
+            await popped;
+            await worker.Expect($"LLEN order{job}", $":{Slow}");
+            await producer.Receive((3 * Slow) + 1);
+        }
+    });
+
+    [Fact]
+    public void A_blocked_move_follows_the_commands_before_its_push() => Run(async (_, cluster) =>
+    {
+        var producer = await cluster.Connect(0);
+        var worker = await cluster.Connect(1);
+        for (var job = 0; job < Rounds; job++)
+        {
+            var moved = worker.Ask($"BLMOVE jobs taken{job} RIGHT RIGHT 0");
+            producer.Send([.. SlowWrites($"taken{job}"), "LPUSH jobs last"]);
+
+            await moved;
+            await producer.Receive((3 * Slow) + 1);
+            await worker.Expect($"LINDEX taken{job} -1", "$last");
+        }
+    });
+
+    [Fact]
+    public void A_script_that_finds_its_keys_late_sees_a_prefix() => Run(async (_, cluster) =>
+    {
+        const string script = "local\tn=redis.call('GET','flag')\treturn\tn\tand\tredis.call('LLEN','order'..n)\tor\t-1";
+        var producing = Produce(cluster);
+        await cluster.Repeat(producing, RedisCluster.Default, Look, node: 1);
+        await producing;
+
+        async Task Look(RedisConnection reader) => Assert.Contains($"{await reader.Ask($"EVAL {script} 0")}", Lengths());
+
+        static string[] Lengths() => [":-1", $":{Slow}"];
+    });
+
+    [Fact]
+    public void A_listing_has_the_keys_that_precede_a_write_that_was_seen() => Run(async (world, cluster) =>
+    {
+        var producer = await cluster.Connect(0);
+        var reader = await cluster.Connect(1);
+        await reader.Ask("KEYS *");
+        await producer.Ask("MSET flag 0 late 0");
+        await producer.Ask("DEL late");
+        cluster.Nodes.Machine(0).SyncDelay = cluster.Nodes.Machine(1).SyncDelay = Second / 50;
+        cluster.Nodes.Machine(2).SyncDelay = Second / 50;
+
+        producer.Send([.. Enumerable.Repeat<string[]>(["MULTI", "DEL late", "EXEC"], Slow).SelectMany(lines => lines),
+            "SET late 1", "SET flag 1"]);
+        await world.Delay(Second / 100);
+
+        Assert.Equal(["flag", "late"], (await reader.Ask("KEYS *")).Texts.Order(StringComparer.Ordinal));
+    });
+
+    [Fact]
+    public void A_client_of_another_port_sees_a_prefix() => Run(async (world, cluster) =>
+    {
+        var producer = await cluster.Connect(0);
+        var requests = 0UL;
+        for (var round = 0; round < Rounds; round++)
+        {
+            var data = Enumerable.Repeat<string[]>(["MULTI", $"DEL data{round}", "EXEC"], Slow).SelectMany(lines => lines);
+            producer.Send([.. data, $"SET data{round} 1", $"SET flag{round} 1"]);
+
+            while (!await Exists($"flag{round}")) await world.Delay(Second / 5000);
+
+            Assert.True(await Exists($"data{round}"));
+            await producer.Receive((3 * Slow) + 2);
+        }
+
+        async Task<bool> Exists(string key)
+        {
+            var get = new ClientProtocol.Get(new RequestId(9, ++requests), new(BucketName.Default, Key.Of(key)), 5 * Second);
+            var read = await cluster.Nodes.Coordinator(1)!.Ask<ClientProtocol.GetDone>(get, Timeout.InfiniteTimeSpan);
+            return KeyValue.Of(read.State, ConflictPolicy.Siblings, now: 0, out _).Exists;
+        }
+    });
+
+    [Fact]
+    public void A_lost_connection_leaves_a_prefix_of_its_pipeline() => Run(async (world, cluster) =>
+    {
+        var reader = await cluster.Connect(1);
+        for (var round = 0; round < Rounds; round++)
+        {
+            var producer = await cluster.Connect(0);
+            producer.Send([.. SlowWrites($"order{round}"), $"SET flag{round} 1"]);
+            await world.Delay(round * Second / 2000);
+
+            producer.Abort();
+            await world.Delay(Second);
+
+            if ((await reader.Ask($"GET flag{round}")).Kind == '$') await reader.Expect($"LLEN order{round}", $":{Slow}");
+        }
+
+        await reader.Expect($"GET flag{Rounds - 1}", "$1");
+    });
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void A_node_that_fails_with_latches_delays_the_others_only_for_a_failover(bool crashes) => Run(async (world, cluster) =>
+    {
+        var failing = await cluster.Connect(2);
+        var lone = await cluster.Connect(0);
+        var pipelining = await cluster.Connect(1);
+        await lone.Ask("MSET b 0 c 0");
+        await world.Delay(5 * Second);
+        failing.Send([.. SlowWrites("a"), "SET b 1"]);
+        while (!cluster.Nodes.Node(0)!.Latches.HasRuns) await world.Delay(Second / 20_000);
+
+        if (crashes) cluster.Nodes.Crash(2, CrashKind.Silent);
+        else cluster.Nodes.Machine(2).Pause();
+        pipelining.Send("GET b", "SET c 1");
+        Task<RedisReply[]>[] replies = [pipelining.Receive(2), Task.WhenAll(lone.Ask("GET b"))];
+
+        Assert.InRange(await world.Time(Task.WhenAll(replies)), TimeSpan.Zero, Failover);
+        Assert.All((await Task.WhenAll(replies)).SelectMany(all => all), reply => Assert.Equal(RequestResult.Done, reply.Result));
+        pipelining.Send("GET b", "GET c");
+        Assert.InRange(await world.Time(pipelining.Receive(2)), TimeSpan.Zero, Second / 20);
+    });
+
+    [Fact]
+    public void A_stuck_command_delays_pipelines_only_for_the_lifetime_of_a_latch() => Run(async (world, cluster) =>
+    {
+        var pipelining = await cluster.Connect(1);
+        await pipelining.Ask("MSET a 0 b 0");
+        var neverReleased = cluster.Nodes.Node(0)!.Latches.AddLone([LatchKey.OfRuns(BucketName.Default).AsExclusive()], holder: null!);
+        Assert.NotNull(neverReleased);
+
+        var waited = await world.Time(SendTogether(pipelining, "SET a 1", "SET b 1", "SET c 1", "SET d 1"));
+
+        Assert.InRange(waited, LatchTable.Lifetime, LatchTable.Lifetime + (Second / 5));
+    });
+
+    [Theory]
+    [InlineData(RedisCluster.Default, "INCR hot")]
+    [InlineData("cache", "SET hot 1")]
+    [InlineData(RedisCluster.Default, "MULTI;INCR hot;EXPIRE hot 100;EXEC")]
+    [InlineData(RedisCluster.Default, "EVAL return\tredis.call('INCR',KEYS[1]) 1 hot")]
+    public void Pipelines_on_a_hot_key_do_not_run_one_by_one(string bucket, string hot) => Run(async (world, cluster) =>
+    {
+        const int Clients = 60;
+        var sync = Second / 100;
+        await CreateCache(cluster);
+        var clients = await Task.WhenAll(Enumerable.Range(0, Clients).Select(i => cluster.Connect(i % 3, bucket)));
+        foreach (var (number, client) in clients.Index()) await SendTogether(client, PipelineOf(number));
+        for (var node = 0; node < 3; node++) cluster.Nodes.Machine(node).SyncDelay = sync;
+
+        var all = await world.Time(Task.WhenAll(clients.Select((client, number) => SendTogether(client, PipelineOf(number)))));
+
+        Assert.InRange(all, TimeSpan.Zero, sync * Clients / 4);
+
+        string[] PipelineOf(int client) => [$"SET own{client} 1", .. hot.Split(';')];
+    });
+
+    [Fact]
+    public void A_shared_request_applies_the_default_time_to_live() => Run(async (_, cluster) =>
+    {
+        await CreateCache(cluster);
+        var client = await cluster.Connect(bucket: "cache");
+        await client.Expect("SET k 0 EX 5", "+OK");
+
+        await SendTogether(client, "GET k", "SET k 1", "GET k", "SET k 2", "GET k");
+
+        await client.Expect("TTL k", ":100");
+    });
+
+    private static Task CreateCache(RedisCluster cluster)
+    {
+        var cache = new BucketChange.Create(BucketName.Create("cache"), BucketPolicy.Siblings, Quorum.OfMajorities(3));
+        return cluster.Create(cache with { DefaultTtl = 100 * Second });
+    }
+
+    /// <summary>Transactions share no request, so each waits for the one before.</summary>
+    private static IEnumerable<string> SlowWrites(string list) =>
+        Enumerable.Range(0, Slow).SelectMany(line => new[] { "MULTI", $"RPUSH {list} {line}", "EXEC" });
+
+    private static async Task SendTogether(RedisConnection client, params string[] commands)
+    {
+        client.Send(commands);
+        Assert.All(await client.Receive(commands.Length), reply => Assert.Equal(RequestResult.Done, reply.Result));
+    }
+
+    private static async Task Produce(RedisCluster cluster)
+    {
+        var producer = await cluster.Connect(0);
+        for (var job = 0; job < Rounds; job++) await SendTogether(producer, [.. SlowWrites($"order{job}"), $"SET flag {job}"]);
+    }
+}
