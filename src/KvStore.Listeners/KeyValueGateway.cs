@@ -134,10 +134,6 @@ internal sealed class KeyValueGateway(
     public CommandMemory NewCommandMemory(int replyLimit) =>
         CommandMemory.AtPort(LeaderGate, replyLimit, () => Admission?.Now ?? TimeSpan.Zero);
 
-    /// <summary>Waits for a turn for further requests of a command that has begun. It is never refused.</summary>
-    public Task NextWindow(int requests) =>
-        Admission is { IsOpen: false } gate ? gate.Wait(requests, requests, gate.LongWait, Queue) : Task.CompletedTask;
-
     /// <summary>Returns the context for a command that runs now.</summary>
     public CommandContext CurrentContext() => new(
         Now, (ulong)Runtime.Random.NextInt64(long.MinValue, long.MaxValue), MaxValueBytes, Runtime.CoarseClock)

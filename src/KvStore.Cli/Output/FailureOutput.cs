@@ -35,7 +35,7 @@ internal sealed class FailureOutput(bool wantsJson)
         // Commands resolve their paths before they change anything.
         ArgumentException { ParamName: "path" } => new CliException(
             ExitCode.Usage, "a path is empty; nothing was done. Check that the shell variables in the command are set."),
-        UnauthorizedAccessException or IOException => new CliException(
+        UnauthorizedAccessException or IOException or Storage.StorageIOException => new CliException(
             ExitCode.Unknown,
             $"a file could not be read or written: {problem.Message.TrimEnd('.')}. The command may have been partly applied. "
             + "Check that the disk is not full and that this user can write there, then try again."),

@@ -26,6 +26,14 @@ internal sealed class CommandOrigin
     /// <summary>Completed once the command is in its lane, so that the next script of the sequence may start.</summary>
     public TaskCompletionSource? Queued { get; set; }
 
+    /// <summary>Whether the command may set <see cref="WantsLatches"/>.</summary>
+    public bool MayWantLatches { get; set; }
+
+    /// <summary>
+    /// Set by a read whose keys keep changing. Its reply is discarded, and it runs again while their writers wait at all nodes.
+    /// </summary>
+    public bool WantsLatches { get; set; }
+
     /// <summary>The hashes of its scripts, if the connection wants to learn whether they keep to their tag.</summary>
     public ulong[]? Scripts { get; set; }
 

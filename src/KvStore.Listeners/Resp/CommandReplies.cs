@@ -34,7 +34,10 @@ internal sealed class CommandReplies(ConnectionMemory memory, WakeSignal writer,
     /// <summary>A command that is interrupted must not take an element, which no client would receive.</summary>
     public BlockingCommand? Blocking { get; init; }
 
-    /// <summary>Null if it waits for as long as its client is connected.</summary>
+    /// <inheritdoc cref="PipelinedCommand.OutlivesClient"/>
+    public bool OutlivesClient { get; init; }
+
+    /// <summary>Null if its wait has no limit.</summary>
     public MemoryDeadline? Deadline { get; init; }
 
     /// <summary>Raises the charge for the gathered parts of a reply to a total, if memory is plentiful.</summary>
@@ -85,7 +88,7 @@ internal sealed class CommandReplies(ConnectionMemory memory, WakeSignal writer,
     }
 
     protected override bool Continues(int refusals) =>
-        !_isClosed && Blocking is not { Interrupted.IsCompleted: true } && !turns.IsReset();
+        !_isClosed && Blocking is not { Interrupted.IsCompleted: true } && (OutlivesClient || !turns.IsReset());
 
     protected override Task<bool> Take(long bytes) => Ask(new Claim(bytes, isInTransit: true));
 
@@ -108,7 +111,7 @@ internal sealed class CommandReplies(ConnectionMemory memory, WakeSignal writer,
             if (_isClosed) return false;
             (_claims ??= new()).Enqueue(claim);
         }
-        await using var endsWithConnection = memory.Closed.Register(Close);
+        await using var endsWithConnection = OutlivesClient ? default : memory.Closed.Register(Close);
         Resume();
         using var endsAtDeadline = claim.Task.IsCompleted ? null : Deadline?.Watch(Close);
         return await claim.Task;

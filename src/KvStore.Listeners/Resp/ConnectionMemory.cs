@@ -16,8 +16,8 @@ internal sealed class ConnectionMemory(RespLimits limits, TimeProvider? time = n
     /// <summary>A smaller incomplete command is not charged. It includes every command before authentication.</summary>
     private const int FreeInputBytes = 64 * 1024;
 
-    /// <summary>Taken ahead for a run of commands, so that the run takes the node's lock once.</summary>
-    private const int RunBytes = 64 * RequestMemory.MinRequestBytes;
+    /// <summary>Taken ahead for a pass over the input, so that the pass takes the node's lock once.</summary>
+    private const int PassBytes = 64 * RequestMemory.MinRequestBytes;
 
     private readonly RequestMemory.Share _share = (limits.Memory ?? RequestMemory.Unlimited()).Open();
     private readonly CancellationTokenSource _closed = new();
@@ -81,14 +81,14 @@ internal sealed class ConnectionMemory(RespLimits limits, TimeProvider? time = n
         return bytes == 0 && input == _share.Input ? default : _share.Take(bytes, input, closed);
     }
 
-    /// <summary>Reserves bytes if memory is plentiful. Call <see cref="EndRun"/> before the reader waits for anything.</summary>
+    /// <summary>Reserves bytes if memory is plentiful. Call <see cref="EndPass"/> before the reader waits for anything.</summary>
     /// <param name="bytes">The bytes of a command.</param>
     /// <param name="expectsMore">Whether further commands follow at once.</param>
     public bool TryTake(long bytes, bool expectsMore)
     {
         if (_spare < bytes)
         {
-            var wanted = bytes - _spare + (expectsMore ? RunBytes : 0);
+            var wanted = bytes - _spare + (expectsMore ? PassBytes : 0);
             if (!_share.TryTakeAhead(wanted)) return false;
             _spare += wanted;
         }
@@ -97,7 +97,7 @@ internal sealed class ConnectionMemory(RespLimits limits, TimeProvider? time = n
     }
 
     /// <summary>Returns what was taken ahead and not used.</summary>
-    public void EndRun()
+    public void EndPass()
     {
         if (_spare > 0) _share.Change(-_spare);
         _spare = 0;
@@ -136,6 +136,13 @@ internal sealed class ConnectionMemory(RespLimits limits, TimeProvider? time = n
     /// <exception cref="ConnectionAbortedException">The client has stalled, and holds memory that others need.</exception>
     public ValueTask<T> AwaitClient<T>(ValueTask<T> operation, Action cancel) =>
         operation.IsCompleted ? operation : new ValueTask<T>(Watch(_share, operation.AsTask(), cancel));
+
+    /// <summary>Releases the memory of an incomplete command, and ends the waits of those that need their client.</summary>
+    public void OnDisconnected()
+    {
+        Settle(_share.EndInput());
+        _closed.Cancel();
+    }
 
     public void Dispose()
     {

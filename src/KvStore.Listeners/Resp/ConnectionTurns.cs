@@ -14,7 +14,7 @@ namespace KvStore.Listeners.Resp;
 /// <param name="socket">The connection's socket, if it has one.</param>
 internal sealed class ConnectionTurns(AdmissionGate? gate, IWorkQueue queue, Socket? socket = null)
 {
-    /// <summary>The most requests that start together. A command on more keys runs in windows, which each take a turn.</summary>
+    /// <summary>The most requests that start together. A command on more keys sends fewer at a time.</summary>
     public const int MaxCost = 256;
 
     /// <inheritdoc cref="TurnQueue{T}.MaxTurn"/>

@@ -53,7 +53,10 @@ internal sealed class PipelinedCommand(RespPipeline pipeline, string name, RespV
     public CommandOrigin? Origin { get; set; }
 
     /// <summary>The run that waits for its end; null for a command outside the runs, and once it has finished.</summary>
-    public CommandRun? Run { get; set; }
+    public PipelineRun? Run { get; set; }
+
+    /// <summary>Whether it must take effect even if its client leaves, because later commands do.</summary>
+    public bool OutlivesClient { get; set; }
 
     /// <summary>Null unless commands of other connections may wait for it.</summary>
     public MemoryDeadline? MemoryDeadline { get; set; }
@@ -68,7 +71,7 @@ internal sealed class PipelinedCommand(RespPipeline pipeline, string name, RespV
     /// <summary>The time until the command finished or blocked.</summary>
     public TimeSpan Duration { get; private set; }
 
-    public ReplyMemory Memory => _replies ??= pipeline.NewReplies(blocking: null, MemoryDeadline);
+    public ReplyMemory Memory => _replies ??= pipeline.NewReplies(this, blocking: null);
 
     public bool HasMemory => true;
 
@@ -140,6 +143,8 @@ internal sealed class PipelinedCommand(RespPipeline pipeline, string name, RespV
         return reply;
     }
 
+    public void DropReply() => _result = null;
+
     private void Finish(object result, RespReply charged, long timestamp)
     {
         if (!_hasBlocked) Duration = pipeline.Time.GetElapsedTime(startedAt, timestamp);
@@ -174,7 +179,7 @@ internal sealed class PipelinedCommand(RespPipeline pipeline, string name, RespV
 
     private async Task RunAsync(RespCommandInfo info, RespRequest request)
     {
-        var memory = _replies = pipeline.NewReplies(request.Blocking, MemoryDeadline);
+        var memory = _replies = pipeline.NewReplies(this, request.Blocking);
         ReplyMemory.Current = memory;
         RespReply reply;
         try
@@ -186,6 +191,14 @@ internal sealed class PipelinedCommand(RespPipeline pipeline, string name, RespV
             OnFailure(failure);
             return;
         }
-        Finish(reply);
+        if (Origin is not { WantsLatches: true })
+        {
+            Finish(reply);
+            return;
+        }
+        Origin.WantsLatches = false;
+        Origin.MayWantLatches = false;
+        memory.Close();
+        Run!.RepeatWithLatches();
     }
 }

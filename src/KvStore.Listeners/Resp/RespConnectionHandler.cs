@@ -32,7 +32,7 @@ internal sealed class RespConnectionHandler(RespListener listener, RespLimits li
 {
     private static readonly TimeSpan RepliesArriveWithin = TimeSpan.FromMilliseconds(250);
 
-    /// <summary>The time that a client has to receive its replies after it has closed its sending side, as socat does.</summary>
+    /// <summary>The longest wait for the next reply to a client that has closed its sending side, as socat does.</summary>
     private static readonly TimeSpan HalfOpenFor = TimeSpan.FromSeconds(1);
 
     private static readonly RespReply.Error Full =
@@ -106,7 +106,7 @@ internal sealed class RespConnectionHandler(RespListener listener, RespLimits li
         RespSession session, Socket? socket, PipeReader input, PipeWriter output, CancellationTokenSource gone,
         CancellationToken stopping)
     {
-        using var memory = new ConnectionMemory(limits, Time);
+        var memory = new ConnectionMemory(limits, Time);
         var gateway = listener.Spaces.Gateway;
         var pipeline = new RespPipeline(listener.Commands, session, output, limits, memory, metrics, gateway.Queue)
         {
@@ -141,6 +141,16 @@ internal sealed class RespConnectionHandler(RespListener listener, RespLimits li
             // The pipes' buffers return to a pool with the connection, so nothing may use them afterwards.
             await gone.CancelAsync();
             await Task.WhenAll(commands, replies).IgnoringFailure();
+            _ = FinishWithoutClient(pipeline, memory);
+        }
+    }
+
+    private static async Task FinishWithoutClient(RespPipeline pipeline, ConnectionMemory memory)
+    {
+        using (memory)
+        {
+            memory.OnDisconnected();
+            await pipeline.DiscardReplies();
         }
     }
 
@@ -184,7 +194,7 @@ internal sealed class RespConnectionHandler(RespListener listener, RespLimits li
                 waiting == 0 ? input.ReadAsync(gone.Token) : ReadBehind(holder!, input, waiting, gone.Token), cancelRead);
             var buffer = read.Buffer;
             if (!buffer.IsEmpty) pipeline.RetryCodes.OnInput();
-            pipeline.BeginRun(session.Activity.LastReadAt = Time.GetTimestamp(), buffer.Length);
+            pipeline.BeginPass(session.Activity.LastReadAt = Time.GetTimestamp(), buffer.Length);
             if (buffer.Length > session.Activity.UnparsedBytes)
                 session.Statistics.RecordRead(buffer.Length - session.Activity.UnparsedBytes);
             try
@@ -202,11 +212,15 @@ internal sealed class RespConnectionHandler(RespListener listener, RespLimits li
             }
             finally
             {
-                pipeline.EndRun();
+                pipeline.EndPass();
                 session.Activity.UnparsedBytes = buffer.Length;
                 input.AdvanceTo(buffer.Start, buffer.End);
             }
-            if (read.IsCompleted) gone.CancelAfter(HalfOpenFor);
+            if (read.IsCompleted)
+            {
+                pipeline.OnReplies = () => gone.CancelAfter(HalfOpenFor);
+                gone.CancelAfter(HalfOpenFor);
+            }
             if (stopping.IsCancellationRequested || session.IsClosing) return;
             if (!read.IsCompleted) continue;
             if (holder is null) return;

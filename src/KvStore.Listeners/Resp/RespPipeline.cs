@@ -19,8 +19,8 @@ namespace KvStore.Listeners.Resp;
 /// replies in order.
 /// <para>Owner: one connection. Its reader calls <see cref="Begin"/> sequentially; <see cref="WriteReplies"/> runs
 /// concurrently.</para>
-/// <para>Consecutive single-key commands of one read form a run, as do the short replies that are ready together. A run reads the
-/// clock and changes the node's memory once, and needs no task.</para>
+/// <para>Consecutive single-key commands of one read form a pass, as do the short replies that are ready together. A pass reads
+/// the clock and changes the node's memory once, and needs no task.</para>
 /// Invariants:
 /// <list type="number">
 /// <item>A command that changes the session runs alone.</item>
@@ -71,8 +71,8 @@ internal sealed class RespPipeline(
     /// </summary>
     private PipelinedCommand? _first, _written, _last;
 
-    /// <summary>The timestamp of the reader's run; null between runs.</summary>
-    private long? _runBegan;
+    /// <summary>The timestamp of the reader's pass; null between passes.</summary>
+    private long? _passBegan;
 
     private long _repliesWritten;
     private volatile bool _isComplete;
@@ -86,6 +86,9 @@ internal sealed class RespPipeline(
         new ConnectionTurns(gate: null, ThreadPoolQueue.Instance), queue ?? ThreadPoolQueue.Instance, session.Runtime.Time);
 
     public RequestTally Outcomes { get; init; } = Uncounted;
+
+    /// <summary>The reply writer calls it whenever it has written some replies.</summary>
+    public Action? OnReplies { get; set; }
 
     public RetryCodes RetryCodes { get; } = new(session);
 
@@ -108,18 +111,18 @@ internal sealed class RespPipeline(
     public ValueTask ReserveInput(long bytes, CancellationToken closed) =>
         Await(memory.Take(0, bytes + QueuedBytes, closed), closed);
 
-    /// <summary>Begins the run of commands that were read at a timestamp.</summary>
-    public void BeginRun(long timestamp, long bytes)
+    /// <summary>Begins the pass over the commands that were read at a timestamp.</summary>
+    public void BeginPass(long timestamp, long bytes)
     {
-        _runBegan = timestamp;
+        _passBegan = timestamp;
         Turns.OnRead(bytes, isIdle: Volatile.Read(ref _written) == _last);
     }
 
-    /// <summary>Ends the run, before the reader waits or does anything slow.</summary>
-    public void EndRun()
+    /// <summary>Ends the pass, before the reader waits or does anything slow.</summary>
+    public void EndPass()
     {
-        _runBegan = null;
-        memory.EndRun();
+        _passBegan = null;
+        memory.EndPass();
     }
 
     /// <summary>
@@ -155,8 +158,8 @@ internal sealed class RespPipeline(
         var admitted = new Admitted(command, info!, statistics, toExecute, keys, argumentBytes, slots, bytes, hasMoreInput);
         return info!.TryStart is not null && session.Transaction is null && memory.Fits(slots, bytes, MaxBytesInFlight)
             && memory.TryTake(bytes, hasMoreInput)
-            ? Start(admitted, _runBegan ??= Time.GetTimestamp(), closed)
-            : StartOutsideRun(admitted, closed);
+            ? Start(admitted, _passBegan ??= Time.GetTimestamp(), closed)
+            : StartOutsidePass(admitted, closed);
     }
 
     /// <summary>Signals that no more commands will arrive, and ends the wait of a blocked command.</summary>
@@ -180,7 +183,7 @@ internal sealed class RespPipeline(
             var isLast = _isComplete;
             while (true)
             {
-                memory.Settle(WriteRun());
+                memory.Settle(WriteReady());
                 // Read first: the pushes that precede a reply were all added before its command entered the pipeline.
                 var next = NextToWrite;
                 if (_pushes.Bytes > 0 && !await WritePushes(next, closed)) return;
@@ -199,8 +202,26 @@ internal sealed class RespPipeline(
         }
     }
 
-    internal CommandReplies NewReplies(BlockingCommand? blocking, MemoryDeadline? deadline) =>
-        new(memory, HasOutput, Turns) { Blocking = blocking, Deadline = deadline };
+    /// <summary>
+    /// Continues in place of the reply writer after the client has left, until the accepted commands have finished. They need the
+    /// memory that the replies before them hold.
+    /// </summary>
+    public async Task DiscardReplies()
+    {
+        while (NextToWrite is { } next)
+        {
+            if (next.Waiting is { } waiting) await waiting.WaitInTurn(CancellationToken.None);
+            else if (!next.IsFinished) await HasOutput.Wait();
+            else Discard(next);
+        }
+    }
+
+    internal CommandReplies NewReplies(PipelinedCommand command, BlockingCommand? blocking) => new(memory, HasOutput, Turns)
+    {
+        Blocking = blocking,
+        Deadline = command.MemoryDeadline,
+        OutlivesClient = command.OutlivesClient,
+    };
 
     /// <summary>Replaces a command's reservation with the size of its reply, and logs it if it was slow.</summary>
     internal void Charge(PipelinedCommand command, RespReply reply)
@@ -231,7 +252,7 @@ internal sealed class RespPipeline(
     /// <summary>Replies to a command that is refused or queued.</summary>
     private async ValueTask<bool> Answer(string name, CommandStatistics? statistics, RespReply reply, CancellationToken closed)
     {
-        EndRun();
+        EndPass();
         var size = CommandSize + reply.Size;
         await WaitUntilFits(0, size, closed);
         await Await(memory.Take(size, QueuedBytes, closed), closed);
@@ -244,9 +265,9 @@ internal sealed class RespPipeline(
     }
 
     /// <summary>Starts a command that may have to wait for capacity, or may run for long on the reader's thread.</summary>
-    private async ValueTask<bool> StartOutsideRun(Admitted admitted, CancellationToken closed)
+    private async ValueTask<bool> StartOutsidePass(Admitted admitted, CancellationToken closed)
     {
-        EndRun();
+        EndPass();
         await WaitUntilFits(admitted.Slots, admitted.Bytes, closed);
         await Await(memory.Take(admitted.Bytes, QueuedBytes, closed), closed);
         return await Start(admitted, Time.GetTimestamp(), closed);
@@ -287,7 +308,7 @@ internal sealed class RespPipeline(
 
     private async ValueTask<bool> ContinueAfter(Task room, CancellationToken closed)
     {
-        EndRun();
+        EndPass();
         await WaitFor(room, closed);
         return true;
     }
@@ -335,7 +356,7 @@ internal sealed class RespPipeline(
     }
 
     /// <summary>Writes the scalar replies that are next, until a buffer is full. Returns the memory that they held.</summary>
-    private long WriteRun()
+    private long WriteReady()
     {
         var command = NextToWrite;
         if (command is not { IsFinished: true, IsSilent: false }) return 0;
@@ -368,13 +389,26 @@ internal sealed class RespPipeline(
         return true;
     }
 
-    private void OnWritten(PipelinedCommand command, RespReply reply, long now)
+    private void Discard(PipelinedCommand command)
+    {
+        PassOver(command);
+        command.DropReply();
+        memory.Settle(command.NodeBytes);
+    }
+
+    private void PassOver(PipelinedCommand command)
     {
         // Otherwise an old command that is still referenced would keep all later ones alive.
         _written?.Next = null;
-        (_first, _written) = (null, command);
+        _first = null;
+        _written = command;
+    }
+
+    private void OnWritten(PipelinedCommand command, RespReply reply, long now)
+    {
+        PassOver(command);
         var errorCode = (reply as RespReply.Error)?.Code;
-        // The command may have finished after its run has read the clock.
+        // The command may have finished after its pass has read the clock.
         var elapsed = Time.GetElapsedTime(command.StartedAt, now);
         if (command.HasBlocked || elapsed < command.Duration) elapsed = command.Duration;
         metrics.Answered(command.Name, elapsed, errorCode is not null);
@@ -388,6 +422,7 @@ internal sealed class RespPipeline(
         _repliesWritten += replies;
         session.Activity.ChangeUnsent(-replies, -bytes);
         session.Statistics.CountReplies(replies);
+        OnReplies?.Invoke();
     }
 
     /// <summary>

@@ -47,6 +47,9 @@ internal sealed class LatchCluster
         Action Flushing(int node) => () => Flush(node);
     }
 
+    private static bool Conflict(LatchKey one, LatchKey other) =>
+        one.AsShared() == other.AsShared() && (one.IsExclusive || other.IsExclusive);
+
     private void Add(int node, bool isRun)
     {
         var commands = new Commands(node, isRun, [.. Enumerable.Range(0, 1 + _random.Next(3)).Select(_ => NextKey())]);
@@ -61,14 +64,14 @@ internal sealed class LatchCluster
         var from = _ids[node];
         var claims = _tables[node].Announce([.. _ids.Where(id => id != from)]);
         var released = _tables[node].TakeReleases();
-        var grants = _tables[node].TakeGrants();
         foreach (var peer in Enumerable.Range(0, _ids.Length).Where(peer => peer != node))
         {
+            var grants = _tables[node].TakeGrants(_ids[peer]);
             _links.TryAdd((node, peer), new Queue<Action>());
             _links[(node, peer)].Enqueue(() =>
             {
                 foreach (var stamp in released) _tables[peer].OnReleased(from, stamp);
-                foreach (var stamp in grants[_ids[peer]]) _tables[peer].OnGranted(from, stamp);
+                foreach (var stamp in grants) _tables[peer].OnGranted(from, stamp);
                 foreach (var claim in claims) _tables[peer].OnAnnounced(from, claim, TimeSpan.Zero);
             });
         }
@@ -109,8 +112,8 @@ internal sealed class LatchCluster
 
         public LatchClaim? Claim { get; set; }
 
-        public bool ConflictsWith(Commands other) => (isRun || other.IsRun)
-            && keys.Any(key => other.Keys.Any(theirs => theirs.AsShared() == key.AsShared() && (key.IsExclusive || theirs.IsExclusive)));
+        public bool ConflictsWith(Commands other) =>
+            (isRun || other.IsRun) && keys.Any(key => other.Keys.Any(theirs => Conflict(key, theirs)));
 
         public void OnLatched(LatchClaim claim, IReadOnlyList<ILatchHolder> holders) => throw new NotSupportedException();
     }

@@ -61,18 +61,34 @@ public sealed class LatchTableSpec
     }
 
     [Fact]
-    public void A_claim_that_is_never_granted_runs_at_the_end_of_its_lifetime()
+    public void A_claim_that_is_never_granted_runs_when_it_expires()
     {
         _table.AddRun([A], new Holder(), TimeSpan.Zero);
         var stamp = Assert.Single(_table.Announce([Other])).Stamp;
-        _table.Expire(LatchTable.Lifetime - TimeSpan.FromTicks(1));
+        _table.Expire(LatchTable.MaxAge - TimeSpan.FromTicks(1));
         Assert.Empty(_table.Granted);
 
-        _table.Expire(LatchTable.Lifetime);
+        _table.Expire(LatchTable.MaxAge);
 
         _table.Release(Assert.Single(_table.Granted).Claim);
         Assert.Equal([stamp], _table.TakeReleases().ToArray());
         Assert.Equal(1, _table.Expirations);
+        Assert.Equal(0, _table.Runs);
+    }
+
+    [Fact]
+    public void A_granted_claim_expires_only_when_its_commands_stop_finishing()
+    {
+        _table.AddRun([A], new Holder(), TimeSpan.Zero);
+        _table.Announce([]);
+        var claim = Assert.Single(_table.Granted).Claim;
+        _table.Expire(TimeSpan.Zero);
+        claim.OnProgress();
+        _table.Expire(LatchTable.MaxIdle);
+        Assert.Equal(1, _table.Runs);
+
+        _table.Expire(2 * LatchTable.MaxIdle);
+
         Assert.Equal(0, _table.Runs);
     }
 

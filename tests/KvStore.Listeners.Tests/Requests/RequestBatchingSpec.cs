@@ -156,7 +156,7 @@ public sealed class RequestBatchingSpec : ActorSpec
         Reply[] replies = [Reply.Ok, Reply.None, new Reply.Bytes(Encoding.ASCII.GetBytes(value)), new Reply.Integer(-7)];
         for (byte key = 0; key < replies.Length; key++)
             await pipeline.Begin(new RespCommand("ONE", [new[] { key }]), hasMoreInput: true, default);
-        pipeline.EndRun();
+        pipeline.EndPass();
         Assert.True(_loop.RunOne());
         Assert.Equal(replies.Length * RequestMemory.MinRequestBytes, node.Held);
 

@@ -1,3 +1,4 @@
+using System.Net.Sockets;
 using System.Text;
 using KvStore.Listeners.Resp;
 using KvStore.Node.Memory;
@@ -43,6 +44,32 @@ public sealed class ReservedRepliesSpec(LargeValueNode node) : IClassFixture<Lar
         Assert.Equal(values, replies.Length / Value.Length);
         AssertCounter(observer, increments);
         Assert.True(SpinWait.SpinUntil(() => memory.Held == 0, HangGuard.Timeout));
+    }
+
+    [Fact]
+    public void A_write_that_waits_for_memory_takes_effect_after_its_client_has_left_if_a_later_one_has()
+    {
+        using var observer = new RespConnection(node.Port);
+        observer.Require("SET", "left", Value);
+        var memory = node.Node.RequestMemory;
+        using (RequestMemory.Share full = memory.Open(), overdrawn = memory.Open())
+        {
+            full.Change(memory.Limit / 4 * 3);
+            Assert.True(overdrawn.TryTake(memory.Limit));
+            var connections = node.Services.GetRequiredService<RespConnections>();
+            using var client = new Socket(SocketType.Stream, ProtocolType.Tcp);
+            client.Connect(node.Port);
+            client.Send("GETDEL left\r\nSET behind 1\r\n"u8);
+            Assert.True(SpinWait.SpinUntil(() => memory.Waiting == 1, HangGuard.Timeout));
+
+            client.Close(timeout: 0);
+            Assert.True(SpinWait.SpinUntil(() => connections.Count == 1, HangGuard.Timeout));
+        }
+
+        Assert.True(SpinWait.SpinUntil(() => memory.Held == 0, HangGuard.Timeout));
+        observer.Write("MGET", "left", "behind");
+        observer.Flush();
+        observer.Expect("*2\r\n$-1\r\n$1\r\n1\r\n"u8);
     }
 
     [Fact]

@@ -246,7 +246,7 @@ public sealed class LimitsDocumentSpec
         ("keys that a script changes",
             $"{Number(BatchLimits.MaxChangedKeys)}. Above {Number(BatchLimits.MaxKeys)} in one partition, each counts as "
             + $"{KeyLimits.BytesOfChange} further bytes", Error),
-        ("one `MSET`, `MGET`, `DEL` or `EXISTS`",
+        ("the arguments of `MSET`, `MGET`, `DEL` or `EXISTS`",
             $"{Bytes(CommandLimits.MaxAtomicBytes)}. In each partition, it uses and changes at most as many keys as a script",
             Error),
         ("evaluations in which a script or `SORT` finds its undeclared keys", Number(UndeclaredKeys.MaxEvaluations), Error),

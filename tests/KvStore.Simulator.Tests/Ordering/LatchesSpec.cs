@@ -6,6 +6,7 @@ using KvStore.Core.Causality;
 using KvStore.Core.Coordination;
 using KvStore.Core.Identity;
 using KvStore.Core.Latches;
+using KvStore.Node.Transactions;
 using KvStore.Simulator.Machines;
 using KvStore.Simulator.Redis;
 using KvStore.Wire;
@@ -13,13 +14,15 @@ using static KvStore.Simulator.Tests.Redis.RedisScript;
 
 namespace KvStore.Simulator.Tests.Ordering;
 
-/// <summary>Every kind of client sees a pipeline in order, and neither a failure nor a busy key makes the latches costly.</summary>
+/// <summary>Every kind of client sees a pipeline in order, and neither a failure nor a hot key makes that costly.</summary>
 public sealed class LatchesSpec
 {
     private const int Rounds = 20;
 
     /// <summary>This many commands on one key finish well after a single one that starts with them.</summary>
     private const int Slow = 6;
+
+    private const int SlowLines = 1 + (3 * Slow);
 
     private static readonly TimeSpan Failover = 0.6 * Second;
 
@@ -35,7 +38,7 @@ public sealed class LatchesSpec
 
             await popped;
             await worker.Expect($"LLEN order{job}", $":{Slow}");
-            await producer.Receive((3 * Slow) + 1);
+            await producer.Receive(SlowLines + 1);
         }
     });
 
@@ -50,7 +53,7 @@ public sealed class LatchesSpec
             producer.Send([.. SlowWrites($"taken{job}"), "LPUSH jobs last"]);
 
             await moved;
-            await producer.Receive((3 * Slow) + 1);
+            await producer.Receive(SlowLines + 1);
             await worker.Expect($"LINDEX taken{job} -1", "$last");
         }
     });
@@ -69,21 +72,17 @@ public sealed class LatchesSpec
     });
 
     [Fact]
-    public void A_listing_has_the_keys_that_precede_a_write_that_was_seen() => Run(async (world, cluster) =>
+    public void A_listing_has_the_keys_that_precede_one_that_an_earlier_listing_had() => Run(async (_, cluster) =>
     {
         var producer = await cluster.Connect(0);
         var reader = await cluster.Connect(1);
-        await reader.Ask("KEYS *");
-        await producer.Ask("MSET flag 0 late 0");
-        await producer.Ask("DEL late");
-        cluster.Nodes.Machine(0).SyncDelay = cluster.Nodes.Machine(1).SyncDelay = Second / 50;
-        cluster.Nodes.Machine(2).SyncDelay = Second / 50;
+        for (var node = 0; node < 3; node++) cluster.Nodes.Machine(node).SyncDelay = Second / 10;
 
-        producer.Send([.. Enumerable.Repeat<string[]>(["MULTI", "DEL late", "EXEC"], Slow).SelectMany(lines => lines),
-            "SET late 1", "SET flag 1"]);
-        await world.Delay(Second / 100);
+        producer.Send([.. SlowWrites("key:late", "DEL {0}"), "SET key:late 1", "SET key:flag 1"]);
+        var seen = false;
+        while (!seen) seen = (await reader.Ask("KEYS key:flag")).Texts.Length > 0;
 
-        Assert.Equal(["flag", "late"], (await reader.Ask("KEYS *")).Texts.Order(StringComparer.Ordinal));
+        Assert.Equal(2, (await reader.Ask("KEYS key:*")).Texts.Length);
     });
 
     [Fact]
@@ -93,13 +92,12 @@ public sealed class LatchesSpec
         var requests = 0UL;
         for (var round = 0; round < Rounds; round++)
         {
-            var data = Enumerable.Repeat<string[]>(["MULTI", $"DEL data{round}", "EXEC"], Slow).SelectMany(lines => lines);
-            producer.Send([.. data, $"SET data{round} 1", $"SET flag{round} 1"]);
+            producer.Send([.. SlowWrites($"data{round}", "DEL {0}"), $"SET data{round} 1", $"SET flag{round} 1"]);
 
             while (!await Exists($"flag{round}")) await world.Delay(Second / 5000);
 
             Assert.True(await Exists($"data{round}"));
-            await producer.Receive((3 * Slow) + 2);
+            await producer.Receive(SlowLines + 2);
         }
 
         async Task<bool> Exists(string key)
@@ -107,6 +105,71 @@ public sealed class LatchesSpec
             var get = new ClientProtocol.Get(new RequestId(9, ++requests), new(BucketName.Default, Key.Of(key)), 5 * Second);
             var read = await cluster.Nodes.Coordinator(1)!.Ask<ClientProtocol.GetDone>(get, Timeout.InfiniteTimeSpan);
             return KeyValue.Of(read.State, ConflictPolicy.Siblings, now: 0, out _).Exists;
+        }
+    });
+
+    [Fact]
+    public void A_long_chain_of_slow_moves_precedes_the_write_behind_it() => Run(async (world, cluster) =>
+    {
+        const int Moves = 100;
+        var producer = await cluster.Connect(0);
+        var reader = await cluster.Connect(1);
+        await producer.Ask($"RPUSH from {string.Join(' ', Enumerable.Range(0, Moves))}");
+        for (var node = 0; node < 3; node++) cluster.Nodes.Machine(node).SyncDelay = Second / 20;
+
+        producer.Send(["SET begun 1", .. Enumerable.Repeat("LMOVE from to LEFT RIGHT", Moves), "SET done 1"]);
+        while ((await reader.Ask("GET done")).Kind != '$') await world.Delay(Second / 10);
+
+        await reader.Expect("LLEN to", $":{Moves}");
+    });
+
+    [Fact]
+    public void Commands_that_were_read_are_executed_after_their_client_has_left() => Run(async (world, cluster) =>
+    {
+        const int Writes = 40;
+        var producer = await cluster.Connect(0);
+        await producer.Ask("SET n 0");
+        for (var node = 0; node < 3; node++) cluster.Nodes.Machine(node).SyncDelay = Second / 20;
+        producer.Send(Enumerable.Repeat<string[]>(["INCR n", "PUBLISH changed n"], Writes).SelectMany(lines => lines));
+        await producer.Receive();
+
+        producer.Abort();
+        await world.Delay(10 * Second);
+
+        await (await cluster.Connect(1)).Expect("GET n", $"${Writes}");
+    });
+
+    [Fact]
+    public void A_client_that_has_closed_its_sending_side_gets_all_replies() => Run(async (_, cluster) =>
+    {
+        const int Writes = 40;
+        var producer = await cluster.Connect(0);
+        for (var node = 0; node < 3; node++) cluster.Nodes.Machine(node).SyncDelay = Second / 20;
+        producer.Send(Enumerable.Repeat<string[]>(["INCR n", "PUBLISH changed n"], Writes).SelectMany(lines => lines));
+
+        producer.Close();
+
+        Assert.Equal($":{Writes}", $"{(await producer.Receive(2 * Writes))[^2]}");
+    });
+
+    [Fact]
+    public void A_read_of_several_keys_that_keep_changing_needs_no_transaction() => Run(async (_, cluster) =>
+    {
+        var reader = await cluster.Connect(0);
+        await reader.Ask("MSET a 0 b 0");
+        var steps = 0;
+        cluster.Nodes.Machine(0).Process.Observer = message => steps += message is TransactionsActor.Run ? 1 : 0;
+        var reading = Read();
+
+        await Task.WhenAll(
+            "abab".Select(key => cluster.Repeat(reading, RedisCluster.Default, writer => writer.Ask($"INCR {key}"))));
+
+        await reading;
+        Assert.Equal(0, steps);
+
+        async Task Read()
+        {
+            for (var i = 0; i < Rounds; i++) Assert.Equal(2, (await reader.Ask("MGET a b")).Texts.Length);
         }
     });
 
@@ -154,7 +217,7 @@ public sealed class LatchesSpec
     });
 
     [Fact]
-    public void A_stuck_command_delays_pipelines_only_for_the_lifetime_of_a_latch() => Run(async (world, cluster) =>
+    public void A_stuck_command_delays_pipelines_only_until_its_latch_expires() => Run(async (world, cluster) =>
     {
         var pipelining = await cluster.Connect(1);
         await pipelining.Ask("MSET a 0 b 0");
@@ -163,7 +226,7 @@ public sealed class LatchesSpec
 
         var waited = await world.Time(SendTogether(pipelining, "SET a 1", "SET b 1", "SET c 1", "SET d 1"));
 
-        Assert.InRange(waited, LatchTable.Lifetime, LatchTable.Lifetime + (Second / 5));
+        Assert.InRange(waited, LatchTable.MaxIdle, LatchTable.MaxIdle + (Second / 5));
     });
 
     [Theory]
@@ -205,9 +268,15 @@ public sealed class LatchesSpec
         return cluster.Create(cache with { DefaultTtl = 100 * Second });
     }
 
-    /// <summary>Transactions share no request, so each waits for the one before.</summary>
-    private static IEnumerable<string> SlowWrites(string list) =>
-        Enumerable.Range(0, Slow).SelectMany(line => new[] { "MULTI", $"RPUSH {list} {line}", "EXEC" });
+    /// <summary>
+    /// Transactions share no request, so each waits for the one before. They join the run of the first command, and would
+    /// otherwise run alone.
+    /// </summary>
+    private static IEnumerable<string> SlowWrites(string key, string command = "RPUSH {0} line")
+    {
+        string[] transaction = ["MULTI", command.Replace("{0}", key, StringComparison.Ordinal), "EXEC"];
+        return Enumerable.Repeat(transaction, Slow).SelectMany(lines => lines).Prepend("SET begun 1");
+    }
 
     private static async Task SendTogether(RedisConnection client, params string[] commands)
     {

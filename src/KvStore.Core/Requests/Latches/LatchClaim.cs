@@ -3,9 +3,11 @@ using KvStore.Core.Identity;
 
 namespace KvStore.Core.Latches;
 
-/// <summary>A set of latches that are granted together. Only its <see cref="LatchTable"/> reads and changes it.</summary>
+/// <summary>A set of latches that are granted together. Apart from <see cref="OnProgress"/>, only its table uses it.</summary>
 internal sealed class LatchClaim(LatchClaim.Source kind, NodeId node, TimeSpan createdAt)
 {
+    private bool _hasProgressed;
+
     public enum Source : byte
     {
         /// <summary>Runs of this node's connections. It needs the grants of all other nodes.</summary>
@@ -42,6 +44,12 @@ internal sealed class LatchClaim(LatchClaim.Source kind, NodeId node, TimeSpan c
     /// <summary>Its logical time. While it gathers, its place among this node's claims that do.</summary>
     public ulong Stamp { get; set; }
 
+    /// <summary>When it was last seen to be granted or to progress; null before that.</summary>
+    public TimeSpan? ActiveAt { get; set; }
+
+    /// <summary>Its node in the table's list of claims.</summary>
+    public LinkedListNode<LatchClaim>? Place { get; set; }
+
     /// <summary>The first of its entries in a <see cref="LatchIndex"/>.</summary>
     public LatchIndex.Entry? Entries { get; set; }
 
@@ -61,6 +69,11 @@ internal sealed class LatchClaim(LatchClaim.Source kind, NodeId node, TimeSpan c
 
     /// <summary>The nodes whose grants it lacks.</summary>
     public List<NodeId>? AwaitedNodes { get; set; }
+
+    /// <summary>Reports that one of its commands has finished. Thread-safe.</summary>
+    public void OnProgress() => Volatile.Write(ref _hasProgressed, true);
+
+    public bool TakeProgress() => Interlocked.Exchange(ref _hasProgressed, false);
 
     public ImmutableArray<LatchKey> ListKeys()
     {

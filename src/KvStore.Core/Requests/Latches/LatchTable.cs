@@ -11,12 +11,18 @@ namespace KvStore.Core.Latches;
 /// thread-safe.
 /// <para>Invariants: (1) a claim waits only for those that are older or granted, so none deadlocks or starves; (2) a run is never
 /// granted beside a conflicting claim, unless one of them has expired or a node was forgotten; (3) no claim waits or holds for
-/// longer than <see cref="Lifetime"/>. Durability and atomicity never depend on a latch.</para>
+/// longer than <see cref="MaxAge"/>. Durability and atomicity never depend on a latch.</para>
 /// </summary>
 internal sealed class LatchTable(NodeId self)
 {
-    /// <summary>Bounds the delay that a stuck command, or a client that reads no replies, can cause for others.</summary>
-    public static readonly TimeSpan Lifetime = TimeSpan.FromSeconds(2);
+    /// <summary>
+    /// A granted claim expires if none of its commands finishes for this long. That bounds the delay which a stuck command, or a
+    /// client that reads no replies, causes for others.
+    /// </summary>
+    public static readonly TimeSpan MaxIdle = TimeSpan.FromSeconds(2);
+
+    /// <summary>Any claim expires at this age, for example if its grant or its release was lost.</summary>
+    public static readonly TimeSpan MaxAge = TimeSpan.FromSeconds(10);
 
     /// <summary>No further run joins a claim with this many latches.</summary>
     public const int MaxGatheredKeys = 4096;
@@ -27,8 +33,8 @@ internal sealed class LatchTable(NodeId self)
     private readonly Dictionary<ulong, LatchClaim> _announced = [];
     private readonly Dictionary<(NodeId Node, ulong Stamp), LatchClaim> _received = [];
 
-    /// <summary>All claims, oldest first. Those that have ended are removed when they reach the head.</summary>
-    private readonly Queue<LatchClaim> _byAge = new();
+    /// <summary>All claims that have not ended, oldest first.</summary>
+    private readonly LinkedList<LatchClaim> _byAge = new();
 
     private readonly List<LatchClaim> _conflicts = [];
     private readonly List<LatchClaim> _toAnnounce = [];
@@ -43,7 +49,7 @@ internal sealed class LatchTable(NodeId self)
     /// <summary>The number of claims of runs, at this node or another.</summary>
     public int Runs { get; private set; }
 
-    /// <summary>The number of claims that have expired while they waited, or were waited for.</summary>
+    /// <summary>The number of claims that have expired, apart from lone ones for which none has waited.</summary>
     public long Expirations { get; private set; }
 
     /// <summary>Whether there is something to announce, grant or release.</summary>
@@ -59,7 +65,6 @@ internal sealed class LatchTable(NodeId self)
     /// </summary>
     public void AddRun(ReadOnlySpan<LatchKey> keys, ILatchHolder holder, TimeSpan now)
     {
-        Expire(now);
         var conflicts = ConflictsIn(_own, keys);
         if (YoungestGathering(conflicts) is { KeyCount: < MaxGatheredKeys } claim)
         {
@@ -84,18 +89,19 @@ internal sealed class LatchTable(NodeId self)
     /// <summary>Claims the latches of commands that take effect one at a time. Returns null if the holder must wait.</summary>
     public LatchClaim? AddLone(ReadOnlySpan<LatchKey> keys, ILatchHolder holder, TimeSpan now)
     {
-        Expire(now);
+        // Without runs there is no call of Expire, and a request that is never answered would stay forever.
+        if (Runs == 0 && now - _byAge.First?.Value.CreatedAt >= MaxAge) End(_byAge.First!.Value);
         var claim = Create(Source.Lone, self, _clock, now);
         _lone.Add(claim, keys);
         if (BlockByRuns(claim, keys, holder)) return null;
         claim.State = Phase.Granted;
+        claim.ActiveAt = now;
         return claim;
     }
 
     /// <summary>Returns whether a read may start now. If not, the holder is told when the present runs have ended.</summary>
     public bool TryPass(ReadOnlySpan<LatchKey> keys, ILatchHolder holder, TimeSpan now)
     {
-        Expire(now);
         if (!_own.HasConflict(keys) && !_ofPeers.HasConflict(keys)) return true;
         var claim = Create(Source.Barrier, self, _clock, now);
         if (BlockByRuns(claim, keys, holder)) return false;
@@ -142,18 +148,20 @@ internal sealed class LatchTable(NodeId self)
         return stamps;
     }
 
-    /// <summary>Returns the stamps of the other nodes' claims that this node has granted since the last call.</summary>
-    public ILookup<NodeId, ulong> TakeGrants()
+    /// <summary>Returns the stamps of a node's claims that this node has granted since the last call.</summary>
+    public ImmutableArray<ulong> TakeGrants(NodeId node)
     {
-        var grants = _toGrant.ToLookup(static grant => grant.Node, static grant => grant.Stamp);
-        _toGrant.Clear();
-        return grants;
+        if (_toGrant.Count == 0) return [];
+        ImmutableArray<ulong> stamps = [.. _toGrant.Where(grant => grant.Node == node).Select(static grant => grant.Stamp)];
+        _toGrant.RemoveAll(grant => grant.Node == node);
+        return stamps;
     }
+
+    /// <summary>Discards the remaining grants, whose nodes are unreachable.</summary>
+    public void DropGrants() => _toGrant.Clear();
 
     public void OnAnnounced(NodeId from, in LatchAnnouncement announcement, TimeSpan now)
     {
-        Expire(now);
-
         // A restarted node uses its stamps again.
         OnReleased(from, announcement.Stamp);
         _clock = Math.Max(_clock, announcement.Stamp);
@@ -194,7 +202,6 @@ internal sealed class LatchTable(NodeId self)
         var nodes = new SortedSet<NodeId>();
         foreach (var claim in _byAge.TakeWhile(claim => claim.CreatedAt < time))
         {
-            if (claim.State == Phase.Ended) continue;
             if (claim.Kind == Source.Peer) nodes.Add(claim.Node);
             nodes.UnionWith(claim.AwaitedNodes ?? []);
         }
@@ -209,17 +216,26 @@ internal sealed class LatchTable(NodeId self)
         foreach (var claim in _received.Values.Where(claim => claim.Node == node).ToList()) End(claim);
     }
 
-    /// <summary>Ends the claims that have reached their <see cref="Lifetime"/>. One that still waits is granted first.</summary>
+    /// <summary>Ends the expired claims, after granting those that wait. Call it often while runs exist.</summary>
     public void Expire(TimeSpan now)
     {
-        while (_byAge.TryPeek(out var oldest) && (oldest.State == Phase.Ended || now - oldest.CreatedAt >= Lifetime))
+        foreach (var claim in _byAge.ToList())
         {
-            _byAge.Dequeue();
-            if (oldest.State == Phase.Ended) continue;
-            if (oldest.State != Phase.Granted || oldest.Dependents is not null) Expirations++;
-            if (oldest.State != Phase.Granted) Notify(oldest);
-            End(oldest);
+            if (claim.State == Phase.Ended || !HasExpired(claim, now)) continue;
+            var isGranted = claim.State == Phase.Granted;
+            if (!isGranted || claim.Kind == Source.Own || claim.Dependents is not null) Expirations++;
+            if (!isGranted) Notify(claim);
+            End(claim);
         }
+    }
+
+    /// <summary>Only the node of a run sees its progress.</summary>
+    private static bool HasExpired(LatchClaim claim, TimeSpan now)
+    {
+        if (now - claim.CreatedAt >= MaxAge) return true;
+        if (claim.State != Phase.Granted || claim.Kind == Source.Peer) return false;
+        if (claim.TakeProgress() || claim.ActiveAt is null) claim.ActiveAt = now;
+        return now - claim.ActiveAt >= MaxIdle;
     }
 
     private static bool IsOlder(LatchClaim one, LatchClaim other) =>
@@ -246,7 +262,7 @@ internal sealed class LatchTable(NodeId self)
     private LatchClaim Create(Source kind, NodeId node, ulong stamp, TimeSpan now)
     {
         var claim = new LatchClaim(kind, node, now) { Stamp = stamp };
-        _byAge.Enqueue(claim);
+        claim.Place = _byAge.AddLast(claim);
         return claim;
     }
 
@@ -293,6 +309,7 @@ internal sealed class LatchTable(NodeId self)
     {
         if (claim.State == Phase.Ended) return;
         Remove(claim);
+        _byAge.Remove(claim.Place!);
         claim.State = Phase.Ended;
         if (claim.Dependents is not { } dependents) return;
         claim.Dependents = null;

@@ -6,10 +6,13 @@ namespace KvStore.Listeners.Resp.Commands;
 
 /// <summary>
 /// Runs a <see cref="ScatterCommand"/>, such as MGET or DEL, atomically. A read of an available bucket first tries a
-/// <see cref="SnapshotRead"/>, which costs much less than a transaction.
+/// <see cref="SnapshotRead"/>, which costs much less than a transaction. If writers interfere, it repeats that under latches.
 /// </summary>
 internal static class ScatterGather
 {
+    private static readonly Problem KeepChanging = new(
+        "TRYAGAIN", "the keys kept changing while they were read; nothing was changed. Try again, or name fewer keys.");
+
     public static async Task<Outcome<Reply>> Run(
         KeyAccess keys, RespRequest request, ScatterCommand command, Invocation invocation)
     {
@@ -37,7 +40,17 @@ internal static class ScatterGather
         }
         var read = new SnapshotRead(keys.Spaces.Gateway, space, bucket.Quorum, names, request);
         if (await read.Run(part, space.IsUse(first.Name)) is { } replies) return command.Gather(replies);
-        return read.Problem ?? await keys.RunTogether(request, command, invocation);
+        if (read.Problem is not null) return read.Problem;
+        if (request.Origin is { MayWantLatches: true } origin)
+        {
+            origin.WantsLatches = true;
+            return KeepChanging;
+        }
+
+        // A transaction has lower limits, which must not make a valid command look invalid.
+        var reserved = await keys.RunTogether(request, command, invocation);
+        var code = reserved.TryGet(out var result, out problem) ? (result as Reply.Error)?.Code : problem.Code;
+        return code == "ERR" ? KeepChanging : reserved;
     }
 
     /// <summary>Parses one part of a command. The parts of a valid command are always valid.</summary>

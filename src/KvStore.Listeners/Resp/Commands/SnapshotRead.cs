@@ -80,7 +80,6 @@ internal sealed class SnapshotRead(
         for (var from = 0; from < keys.Length; from += MaxWindow)
         {
             var count = Math.Min(MaxWindow, keys.Length - from);
-            if (from > 0) await gateway.NextWindow(count);
             var window = new Window(this, stamps, onState, count) { KeepsValues = keepsValues };
             for (var i = from; i < from + count; i++)
                 gateway.Send(gateway.Get(keys[i], readers, isInspection: !isUse), new Read(window, i), request.Cancelled);

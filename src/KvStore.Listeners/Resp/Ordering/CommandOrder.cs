@@ -17,11 +17,11 @@ internal sealed class CommandOrder
     private readonly List<int> _earlier = [];
     private Dictionary<int, int>? _lastScriptOfTag;
 
-    private CommandOrder(List<QueuedCommand> commands)
+    private CommandOrder(List<QueuedCommand> commands, int keys)
     {
         _commands = commands;
         _steps = new Step[commands.Count];
-        _lastOfKey = new Dictionary<int, (int, int)>(commands.Count);
+        _lastOfKey = new Dictionary<int, (int, int)>(keys);
     }
 
     /// <param name="commands">The commands, whose keys are known.</param>
@@ -38,7 +38,7 @@ internal sealed class CommandOrder
             return;
         }
 
-        var order = new CommandOrder(commands);
+        var order = new CommandOrder(commands, keys: written?.Count ?? 1);
         for (var i = 0; i < commands.Count; i++) order.Add(i, written);
         for (var i = 0; i < commands.Count; i++) order.Start(i, sequences, time);
     }
@@ -53,14 +53,14 @@ internal sealed class CommandOrder
 
     private static HashSet<int> WrittenTags(List<QueuedCommand> commands)
     {
-        HashSet<int> tags = [];
+        HashSet<int>? tags = null;
         foreach (var command in commands)
         {
             for (var i = 0; i < command.KeyCount && !command.Scope.OnlyReads; i++)
-                tags.Add(HashOf(HashSlot.TagOf(command.KeyAt(i))));
+                (tags ??= new HashSet<int>(commands.Count)).Add(HashOf(HashSlot.TagOf(command.KeyAt(i))));
         }
 
-        return tags;
+        return tags ?? [];
     }
 
     private static async Task ExecuteAfter(Task earlier, QueuedCommand command)

@@ -9,11 +9,11 @@ using static KvStore.Listeners.Resp.Ordering.CommandScope;
 namespace KvStore.Listeners.Resp.Ordering;
 
 /// <summary>
-/// Divides one connection's commands into <see cref="CommandRun"/>s, and starts each when the previous one has ended. The reader
+/// Divides one connection's commands into <see cref="PipelineRun"/>s, and starts each when the previous one has ended. The reader
 /// adds commands, and whichever thread ends a run continues.
 /// <para>Invariants: (1) at most one run is unfinished; (2) a run starts whole or not at all, and none starts after one that was
 /// dropped, so a prefix of a lost connection's commands takes effect; (3) a run does not start after it has waited for one
-/// request timeout for its turn, or has waited while its connection was reset. Its client may have given up, and written a newer
+/// request timeout for its turn, or has been held up while its client left. That client may have given up, and written a newer
 /// value elsewhere.</para>
 /// </summary>
 /// <param name="turns">Admits the runs.</param>
@@ -21,19 +21,28 @@ namespace KvStore.Listeners.Resp.Ordering;
 /// <param name="time">The clock of the commands' timestamps.</param>
 internal sealed class CommandQueue(ConnectionTurns turns, IWorkQueue queue, TimeProvider time) : IThreadPoolWorkItem
 {
-    /// <summary>A run that has waited for less starts even if its client has left, like one that never waits.</summary>
-    private static readonly TimeSpan BriefWait = TimeSpan.FromMilliseconds(100);
+    /// <summary>The most writes of a run that wait for each other. Other clients wait for the whole run.</summary>
+    private const int MaxDepth = 8;
+
+    /// <summary>Once its client has left, a run is dropped if the connection has made no progress for this long.</summary>
+    private static readonly TimeSpan MaxStall = TimeSpan.FromSeconds(1);
 
     private readonly Lock _lock = new();
     private readonly Queue<QueuedCommand> _waiting = new();
     private readonly List<LatchKey> _keys = [];
+
+    /// <summary>For the run that is being formed, the number of writes that must finish in turn up to each key's last.</summary>
+    private readonly Dictionary<LatchKey, int> _depths = [];
 
     /// <summary>Null unless the reader waits for the next run to begin.</summary>
     private TaskCompletionSource? _room;
 
     private Phase _phase;
     private int _waitingCost;
-    private bool _isAbandoned;
+    private volatile bool _isAbandoned;
+
+    /// <summary>When the commands of the last run started.</summary>
+    private long _startedAt;
 
     /// <summary>Whether the reader's last command may overlap the next one. Only the reader uses it.</summary>
     private bool _lastOverlaps;
@@ -53,6 +62,9 @@ internal sealed class CommandQueue(ConnectionTurns turns, IWorkQueue queue, Time
 
     /// <summary>Null if each command has a request of its own.</summary>
     public SequenceRunner? Sequences { get; init; }
+
+    /// <summary>Whether commands wait behind the present run.</summary>
+    public bool HasWaiting => _waiting.Count > 0;
 
     public ConnectionTurns Turns => turns;
 
@@ -102,8 +114,10 @@ internal sealed class CommandQueue(ConnectionTurns turns, IWorkQueue queue, Time
         return mayStartNow ? Task.CompletedTask : turn.Task;
     }
 
-    public void OnRunEnded()
+    /// <param name="dropsRest">Whether no further command may take effect.</param>
+    public void OnRunEnded(bool dropsRest = false)
     {
+        if (dropsRest) _isAbandoned = true;
         lock (_lock)
         {
             _phase = _waiting.Count == 0 ? Phase.Idle : Phase.Scheduled;
@@ -113,16 +127,21 @@ internal sealed class CommandQueue(ConnectionTurns turns, IWorkQueue queue, Time
         queue.Post(this);
     }
 
-    /// <summary>Returns whether a run that begins with this command must be dropped, because its client has left.</summary>
+    /// <summary>Is asked when a run is about to start with this command. Returns whether it must be dropped.</summary>
     public bool MustDrop(QueuedCommand first)
     {
+        var now = time.GetTimestamp();
+        var isLate = time.GetElapsedTime(Math.Max(first.Command.StartedAt, _startedAt), now) >= MaxStall;
+
         // A blocking command would take an element that no client receives.
-        var hasWaited = first.Request.Blocking is not null || time.GetElapsedTime(first.Command.StartedAt) >= BriefWait;
-        return _isAbandoned |= hasWaited && turns.IsGone(first.Request);
+        if ((isLate || first.Request.Blocking is not null) && turns.IsGone(first.Request)) _isAbandoned = true;
+        _startedAt = now;
+        return _isAbandoned;
     }
 
     void IThreadPoolWorkItem.Execute()
     {
+        StageMeter.Enter(Stage.Port);
         lock (_lock)
         {
             if (_phase != Phase.Scheduled) return;
@@ -131,11 +150,6 @@ internal sealed class CommandQueue(ConnectionTurns turns, IWorkQueue queue, Time
 
         StartNext();
     }
-
-    /// <summary>A script may use any key of its tag, so it waits for a command with that tag, and is waited for.</summary>
-    private static bool AreSequential(QueuedCommand first, QueuedCommand second) =>
-        (first.Scope.Reach == Extent.Tags || second.Scope.Reach == Extent.Tags)
-        && HashSlot.TagOf(first.KeyAt(0)).SequenceEqual(HashSlot.TagOf(second.KeyAt(0)));
 
     private void StartNext()
     {
@@ -154,7 +168,7 @@ internal sealed class CommandQueue(ConnectionTurns turns, IWorkQueue queue, Time
     private async Task StartInTurn(QueuedCommand first, int cost)
     {
         var slots = await turns.Wait(first.Cost, cost);
-        _isAbandoned |= turns.IsGone(first.Request);
+        if (turns.IsGone(first.Request)) _isAbandoned = true;
         var isInterrupted = first.Request.Blocking is { Interrupted.IsCompleted: true };
         if (_isAbandoned || (slots > 0 && !isInterrupted)) Start(Math.Max(slots, first.Cost));
         else Refuse();
@@ -164,7 +178,7 @@ internal sealed class CommandQueue(ConnectionTurns turns, IWorkQueue queue, Time
     {
         var commands = Take(slots);
         if (commands is [{ Turn: not null } ofReader]) _ = AwaitReader(ofReader);
-        else new CommandRun(this, commands).Begin(_keys);
+        else new PipelineRun(this, commands).Begin(_keys);
         ResumeReader();
     }
 
@@ -202,6 +216,7 @@ internal sealed class CommandQueue(ConnectionTurns turns, IWorkQueue queue, Time
         lock (_lock)
         {
             var first = Dequeue();
+            _depths.Clear();
             var isAlone = _waiting.Count == 0 || !MayHaveCompany(first);
             var commands = new List<QueuedCommand>(isAlone ? 1 : 1 + Math.Min(_waiting.Count, slots)) { first };
             slots -= first.Cost;
@@ -225,9 +240,10 @@ internal sealed class CommandQueue(ConnectionTurns turns, IWorkQueue queue, Time
     private bool MayJoin(List<QueuedCommand> run, QueuedCommand next)
     {
         if (next.Scope.Company != run[0].Scope.Company) return false;
+        if (next.Scope.Company == Sharing.WithScripts) return true;
 
         // Latches gain nothing for two commands that cannot overlap.
-        if (run is [var only] && AreSequential(only, next)) return false;
+        if (run is [var only] && only.MustPrecede(next)) return false;
         return MayHaveCompany(next);
     }
 
@@ -241,6 +257,19 @@ internal sealed class CommandQueue(ConnectionTurns turns, IWorkQueue queue, Time
         if (command.MayShareRequest || Latches is null) return true;
         _keys.Clear();
         command.AddLatchesTo(_keys);
-        return !Latches.IsContended(CollectionsMarshal.AsSpan(_keys));
+        return !IsTooDeep() && !Latches.IsContended(CollectionsMarshal.AsSpan(_keys));
+    }
+
+    /// <summary>Records the writes among the keys, and returns whether their command would wait for too many others.</summary>
+    private bool IsTooDeep()
+    {
+        var depth = 1;
+        foreach (var key in _keys) depth = Math.Max(depth, 1 + _depths.GetValueOrDefault(key.AsExclusive()));
+        foreach (var key in _keys)
+        {
+            if (key.IsExclusive) _depths[key] = depth;
+        }
+
+        return depth > MaxDepth;
     }
 }

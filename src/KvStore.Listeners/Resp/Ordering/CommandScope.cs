@@ -56,6 +56,9 @@ internal readonly record struct CommandScope(CommandScope.Sharing Company, Comma
 
     public bool OnlyReads { get; private init; }
 
+    /// <summary>False for a blocking command, which has no extent.</summary>
+    public bool ChangesKeys => !OnlyReads && Reach is not (Extent.None or Extent.Listing);
+
     /// <summary>Returns a command's scope. Unless the command is on one key, this also sets its origin.</summary>
     public static CommandScope Of(PipelinedCommand command, RespCommandInfo info, in RespRequest request, RespCommandTable table)
     {

@@ -1,4 +1,5 @@
 using KvStore.Core.Latches;
+using KvStore.Core.Placement;
 using static KvStore.Listeners.Resp.Ordering.CommandScope;
 
 namespace KvStore.Listeners.Resp.Ordering;
@@ -30,6 +31,15 @@ internal sealed class QueuedCommand(PipelinedCommand command, RespCommandInfo in
 
     public ReadOnlySpan<byte> KeyAt(int index) =>
         scope.Reach == Extent.FirstArgument ? Request.Arguments[0].Span : scope.Keys[index].Span;
+
+    /// <summary>Whether a later command must wait for the end of this one. It compares only their first keys.</summary>
+    public bool MustPrecede(QueuedCommand next)
+    {
+        if (MayShareRequest && next.MayShareRequest) return false;
+        if (scope.Reach != Extent.Tags && next.Scope.Reach != Extent.Tags)
+            return !(scope.OnlyReads && next.Scope.OnlyReads) && KeyAt(0).SequenceEqual(next.KeyAt(0));
+        return HashSlot.TagOf(KeyAt(0)).SequenceEqual(HashSlot.TagOf(next.KeyAt(0)));
+    }
 
     public void Execute() => command.Execute(info, Request);
 

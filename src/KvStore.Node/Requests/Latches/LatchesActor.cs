@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using Akka.Actor;
 using KvStore.Core.Identity;
 using KvStore.Core.Latches;
@@ -16,7 +17,7 @@ namespace KvStore.Node.Latches;
 /// </summary>
 internal sealed class LatchesActor : ReceiveActor, IWithTimers
 {
-    /// <summary>The interval of its checks while runs exist. It asks a node that has been awaited this long for a reply.</summary>
+    /// <summary>The interval of its checks while runs exist. A node that has been awaited this long must reply.</summary>
     private static readonly TimeSpan TickInterval = TimeSpan.FromMilliseconds(50);
 
     private readonly RequestContext _context;
@@ -54,25 +55,14 @@ internal sealed class LatchesActor : ReceiveActor, IWithTimers
             foreach (var stamp in update.Released) access.Table.OnReleased(update.From, stamp);
             foreach (var stamp in update.Granted) access.Table.OnGranted(update.From, stamp);
             foreach (var claim in update.Claims) access.Table.OnAnnounced(update.From, claim, now);
-            if (update.NeedsReply) SendGrants(access.Table, update.From);
+            if (update.NeedsReply) Sender.Tell(GrantOf(access.Table.TakeGrants(update.From)), ActorRefs.NoSender);
         }
 
         TickWhileBusy();
     }
 
-    /// <summary>Replies with the requester's grants, and sends those of the other nodes.</summary>
-    private void SendGrants(LatchTable table, NodeId requester)
-    {
-        var grants = table.TakeGrants();
-        Sender.Tell(GrantOf(grants[requester]), ActorRefs.NoSender);
-        foreach (var others in grants)
-        {
-            if (others.Key != requester) _context.Peers.Link(others.Key).Tell(GrantOf(others), ActorRefs.NoSender);
-        }
-
-        LatchUpdate GrantOf(IEnumerable<ulong> stamps) =>
-            new(_context.Self, Released: [], [.. stamps], Claims: [], NeedsReply: false);
-    }
+    private LatchUpdate GrantOf(ImmutableArray<ulong> stamps) =>
+        new(_context.Self, Released: [], stamps, Claims: [], NeedsReply: false);
 
     private void OnMessagesLost(PeerLinkActor.MessagesLost lost)
     {
@@ -102,13 +92,14 @@ internal sealed class LatchesActor : ReceiveActor, IWithTimers
         {
             var claims = access.Table.Announce(peers.FindAll(peer => !IsSilent(peer)));
             var released = access.Table.TakeReleases();
-            var grants = access.Table.TakeGrants();
             foreach (var peer in peers)
             {
                 var needsReply = !claims.IsEmpty || asked?.Contains(peer) == true;
-                var update = new LatchUpdate(_context.Self, released, [.. grants[peer]], claims, needsReply);
+                var update = new LatchUpdate(_context.Self, released, access.Table.TakeGrants(peer), claims, needsReply);
                 if (!update.IsEmpty) _context.Peers.Link(peer).Tell(update, needsReply ? Self : ActorRefs.NoSender);
             }
+
+            access.Table.DropGrants();
         }
 
         TickWhileBusy();

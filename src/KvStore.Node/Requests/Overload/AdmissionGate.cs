@@ -147,7 +147,7 @@ internal sealed class AdmissionGate(IScheduler time, TimeSpan timeout, int ceili
         }
     }
 
-    /// <summary>Counts admitted requests that must wait before they start. Returns the time for <see cref="OnResumed"/>.</summary>
+    /// <summary>Counts admitted requests that cannot start yet. Returns the time for <see cref="OnResumed"/>.</summary>
     public TimeSpan OnDelayed(int count)
     {
         Interlocked.Add(ref _unsent, count);

@@ -2,6 +2,7 @@ using System.Runtime.InteropServices;
 using KvStore.Core.Latches;
 using KvStore.Listeners.Keys;
 using KvStore.Node.Latches;
+using KvStore.Transport.Loop;
 using static KvStore.Listeners.Resp.Ordering.CommandScope;
 
 namespace KvStore.Listeners.Resp.Ordering;
@@ -13,7 +14,7 @@ namespace KvStore.Listeners.Resp.Ordering;
 /// </summary>
 /// <param name="connection">Is told when all commands have finished.</param>
 /// <param name="commands">They have the same <see cref="CommandScope.Company"/> and the same bucket.</param>
-internal sealed class CommandRun(CommandQueue connection, List<QueuedCommand> commands) : ILatchHolder, IThreadPoolWorkItem
+internal sealed class PipelineRun(CommandQueue connection, List<QueuedCommand> commands) : ILatchHolder, IThreadPoolWorkItem
 {
     private int _unfinished = commands.Count;
 
@@ -36,7 +37,6 @@ internal sealed class CommandRun(CommandQueue connection, List<QueuedCommand> co
     public void Begin(List<LatchKey> keys)
     {
         foreach (var command in commands) command.Command.Run = this;
-        if (DropIfAbandoned()) return;
         var needsLatches = commands[0].Scope.Reach != Extent.None;
         if (connection.Latches is not { } latches || !needsLatches) Start();
         else if (AreSequential()) ClaimAlone(latches, keys);
@@ -45,29 +45,43 @@ internal sealed class CommandRun(CommandQueue connection, List<QueuedCommand> co
 
     public void OnLatched(LatchClaim claim, IReadOnlyList<ILatchHolder> holders)
     {
-        for (var i = 0; i < holders.Count && !_isBarrier; i++) ((CommandRun)holders[i])._claim = claim;
+        for (var i = 0; i < holders.Count && !_isBarrier; i++) ((PipelineRun)holders[i])._claim = claim;
         _group = holders;
         connection.Queue.Post(this);
     }
 
     public void OnFinished()
     {
+        _claim?.OnProgress();
         if (Interlocked.Decrement(ref _unfinished) > 0) return;
         if (_claim is not null) connection.Latches!.Release(_claim);
-        connection.OnRunEnded();
+
+        // A write that has given up with its connection may have changed nothing, or may still be under way.
+        var mayLeaveGap = commands is [{ Scope.ChangesKeys: true, Request.Cancelled.IsCancellationRequested: true }];
+        connection.OnRunEnded(dropsRest: mayLeaveGap);
+    }
+
+    /// <summary>Runs its only command again, because that has set <see cref="CommandOrigin.WantsLatches"/>.</summary>
+    public void RepeatWithLatches()
+    {
+        var latches = connection.Latches!;
+        if (_claim is not null) latches.Release(_claim);
+        _claim = null;
+        ClaimAtAllNodes(latches, []);
     }
 
     void IThreadPoolWorkItem.Execute()
     {
-        if (_delay is not null) StartTogether([.. _group!.Cast<CommandRun>()]);
-        else if (!DropIfAbandoned()) Start();
+        StageMeter.Enter(Stage.Port);
+        if (_delay is not null) StartTogether([.. _group!.Cast<PipelineRun>()]);
+        else Start();
     }
 
     /// <summary>Starts the runs of one claim as if one connection had sent them.</summary>
-    private static void StartTogether(List<CommandRun> runs)
+    private static void StartTogether(List<PipelineRun> runs)
     {
         var first = runs[0];
-        List<QueuedCommand> all = [];
+        var all = new List<QueuedCommand>(runs.Sum(static run => run.Commands.Count));
         foreach (var run in runs)
         {
             if (run.DropIfAbandoned()) continue;
@@ -78,7 +92,7 @@ internal sealed class CommandRun(CommandQueue connection, List<QueuedCommand> co
         if (runs.Count > 1)
         {
             // A client that reads no replies gets no memory for them, and the other connections wait for its commands.
-            var deadline = new MemoryDeadline(first.Connection.Time, LatchTable.Lifetime);
+            var deadline = new MemoryDeadline(first.Connection.Time, LatchTable.MaxIdle);
             foreach (var command in all) command.Command.MemoryDeadline = deadline;
         }
 
@@ -146,16 +160,24 @@ internal sealed class CommandRun(CommandQueue connection, List<QueuedCommand> co
         return true;
     }
 
-    /// <summary>A command that gave up with its connection would leave a gap before those that are already under way.</summary>
+    /// <summary>A write that gave up with its connection would leave a gap before the commands that follow it.</summary>
     private void IgnoreDisconnect()
     {
-        foreach (var command in commands) command.Request = command.Request with { Cancelled = CancellationToken.None };
+        foreach (var command in commands)
+        {
+            if (!command.Scope.ChangesKeys) continue;
+            command.Request = command.Request with { Cancelled = CancellationToken.None };
+            command.Command.OutlivesClient = true;
+        }
     }
 
     private void Start()
     {
+        if (DropIfAbandoned()) return;
         if (commands is [var only])
         {
+            only.Command.Origin?.MayWantLatches = connection.Latches is not null && only.Scope.Reach == Extent.Keys;
+            if (connection.HasWaiting || only.Request.Cancelled.IsCancellationRequested) IgnoreDisconnect();
             only.Execute();
             return;
         }
