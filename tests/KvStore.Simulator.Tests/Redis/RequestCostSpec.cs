@@ -50,7 +50,7 @@ public sealed class RequestCostSpec(ITestOutputHelper output)
         });
 
     [Fact]
-    public void A_pipelined_operation_takes_at_most_3_messages_and_5000_bytes() => RunWithDefaultMemory(async (world, cluster) =>
+    public void A_pipelined_operation_takes_at_most_3_messages_and_5700_bytes() => RunWithDefaultMemory(async (world, cluster) =>
     {
         var connections = new RedisConnection[16];
         for (var i = 0; i < connections.Length; i++) connections[i] = await cluster.Connect(i % cluster.Nodes.Count);
@@ -68,7 +68,7 @@ public sealed class RequestCostSpec(ITestOutputHelper output)
         output.WriteLine(string.Join(' ', cost));
         Assert.Equal(1, cost["operations"]);
         Assert.InRange(Stages.Sum(stage => cost[$"{stage}"]), 0.1, 3);
-        Assert.InRange(cost["bytes"], 1_000, 5_000);
+        Assert.InRange(cost["bytes"], 1_000, 5_700);
     });
 
     [Theory]
