@@ -1,11 +1,11 @@
 # An image with a KvStore node and kv. Build it from the repository root: docker build -f docker/Dockerfile -t kvstore .
-FROM mcr.microsoft.com/dotnet/sdk:10.0 AS build
+FROM mcr.microsoft.com/dotnet/sdk:11.0 AS build
 
 WORKDIR /source
 COPY . .
 RUN docker/publish /app
 
-FROM mcr.microsoft.com/dotnet/aspnet:10.0
+FROM mcr.microsoft.com/dotnet/aspnet:11.0
 
 # The release workflow adds the labels that depend on the build: source, revision and created.
 LABEL org.opencontainers.image.title="KvStore" \

@@ -11,11 +11,11 @@ require_sdk() {
   local problem='dotnet is not on the PATH'
   ! command -v dotnet > /dev/null || problem="$(command -v dotnet) has no SDK of that version"
   cat >&2 <<END
-kv: KvStore needs the .NET 10 SDK, and $problem. Nothing was built or run.
+kv: KvStore needs the .NET 11 SDK, and $problem. Nothing was built or run.
 Install the SDK, and try again:
-  Ubuntu          sudo apt install dotnet-sdk-10.0
-  Fedora          sudo dnf install dotnet-sdk-10.0
-  other systems   https://dotnet.microsoft.com/download/dotnet/10.0
+  Ubuntu          sudo apt install dotnet-sdk-11.0
+  Fedora          sudo dnf install dotnet-sdk-11.0
+  other systems   https://dotnet.microsoft.com/download/dotnet/11.0
 END
   exit 1
 }

@@ -21,8 +21,21 @@ jobs:
           persist-credentials: false
       - uses: actions/setup-dotnet@v5
         with:
-          dotnet-version: 10.0.x
+          dotnet-version: 11.0.x
       - run: dotnet restore KvStore.sln -p:NuGetAudit=true -p:NuGetAuditMode=all
+
+  # The solution leaves this example out, because its build needs the Aspire CLI.
+  aspire:
+    runs-on: ubuntu-24.04
+    steps:
+      - uses: actions/checkout@v5
+        with:
+          persist-credentials: false
+      - uses: actions/setup-dotnet@v5
+        with:
+          dotnet-version: 11.0.x
+      - run: dotnet tool install --global Aspire.Cli
+      - run: dotnet build examples/Bank.AppHost -c Release
 
   projects:
     runs-on: ubuntu-24.04

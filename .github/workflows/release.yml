@@ -81,7 +81,7 @@ jobs:
           persist-credentials: false
       - uses: actions/setup-dotnet@v5
         with:
-          dotnet-version: 10.0.x
+          dotnet-version: 11.0.x
       - run: eng/archive ${{ matrix.runtime }}
       - name: Run the unpacked archive
         working-directory: ${{ runner.temp }}
@@ -109,7 +109,7 @@ jobs:
           persist-credentials: false
       - uses: actions/setup-dotnet@v5
         with:
-          dotnet-version: 10.0.x
+          dotnet-version: 11.0.x
       - uses: azure/setup-helm@v4
         with:
           version: v4.2.0

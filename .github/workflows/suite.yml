@@ -17,7 +17,7 @@ jobs:
     runs-on: ubuntu-24.04
     # The release tests use Debian's packages of Chromium, Sidekiq and the AWS CLI. An init process reaps the killed nodes.
     container:
-      image: node:20-bookworm
+      image: node:26-bookworm
       options: --init --shm-size 1g
     defaults:
       run:
@@ -32,7 +32,7 @@ jobs:
         run: git config --global --add safe.directory '*'
       - uses: actions/setup-dotnet@v5
         with:
-          dotnet-version: 10.0.x
+          dotnet-version: 11.0.x
       - if: inputs.arguments != ''
         uses: mamba-org/setup-micromamba@v2
         with:

@@ -4,7 +4,7 @@ var builder = DistributedApplication.CreateBuilder(args);
 for (var node = 1; node <= 3; node++)
 {
     var webUi = $"http://localhost:{8079 + node}/page/";
-    builder.AddProject<Projects.Bank>($"bank-{node}")
+    builder.AddDotnetProject($"bank-{node}", "../Bank/Bank.csproj")
         .WithArgs($"--node={node}")
         .WithHttpEndpoint(5000 + node, isProxied: false)
         .WithHttpHealthCheck("/health")

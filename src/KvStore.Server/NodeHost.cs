@@ -61,7 +61,8 @@ internal static class NodeHost
         if (stop.IsCompleted)
         {
             // A founder that stops between writing its data and its ring abstains from then on, so let it write both.
-            if (settings.Cluster.Members.Count > 0) await Task.WhenAny(starting, Task.Delay(BeginsWithin));
+            if (settings.Cluster.Members.Count > 0)
+                await ((Task)starting).WaitAsync(BeginsWithin).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             await CoordinatedShutdown.Get(system).Run(CoordinatedShutdown.ClrExitReason.Instance);
             return StoppedEarly();
         }

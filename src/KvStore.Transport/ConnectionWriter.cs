@@ -94,7 +94,7 @@ internal sealed class ConnectionWriter(SocketChannel channel, int highWaterMark,
 
     private async Task CloseAfter(TimeSpan timeout)
     {
-        await Task.WhenAny(Closed, Task.Delay(timeout)).ConfigureAwait(false);
+        await Closed.WaitAsync(timeout).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         Release();
     }
 

@@ -137,9 +137,12 @@ internal sealed class RemotingAssociation : AssociationHandle
     public async Task NudgeUntilAnswered()
     {
         if (!_channel.IsTls12) return;
-        for (var pause = FirstNudge;
-            await Task.WhenAny(_answered.Task, Task.Delay(pause)).ConfigureAwait(false) != _answered.Task; pause *= 2)
+        for (var pause = FirstNudge; ; pause *= 2)
+        {
+            await _answered.Task.WaitAsync(pause).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            if (_answered.Task.IsCompleted) return;
             if (_outlet.HasSpoken) Write(ByteString.Empty);
+        }
     }
 
     /// <summary>

@@ -38,8 +38,6 @@ public sealed class LimitsDocumentSpec
             $"{Constant(Tool, "CsvLayout", "HeaderWithin")} lines, "
             + $"{Number(Constant(Tool, "RowReader", "StartCharacters"))} characters",
             FileRefused),
-        ("unquoted cells with a quote in one CSV row, such as `5\" disk`",
-            Number(Constant(Tool, "CsvSplitter", "MaxStrayCells")), FileRefused),
         ("cells in one CSV row", Number(CellLimitReader.MaxCells), FileRefused),
         ("input from a pipe", $"the free space in `TMPDIR`, less {Bytes(Constant(Tool, "ImportInput", "SparedBytes"))}",
             FileRefused),

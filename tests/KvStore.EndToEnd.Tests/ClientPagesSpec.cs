@@ -22,9 +22,8 @@ public sealed partial class ClientPagesSpec(OneNode node)
         // The running node takes the place of the page's third node.
         program = Port().Replace(
             program, port => $"{(port.Value[0] == '6' ? cluster.RespPort(3) : cluster.HttpPort(3)) - (port.Value[^1] - '0')}");
-        // Two releases of node-redis are installed there.
         var file = Path.Combine(Programs.Root, "artifacts", "real-clients", name);
-        await File.WriteAllTextAsync(file, program.Replace("from 'redis'", "from 'redis6'", StringComparison.Ordinal));
+        await File.WriteAllTextAsync(file, program);
         Assert.Equal("OK", await cluster.Redis(1, "SET", "fruit", "pear"));
 
         var ended = await Programs.Run(runner, [file]);

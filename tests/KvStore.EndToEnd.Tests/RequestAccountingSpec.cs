@@ -51,7 +51,7 @@ public sealed class RequestAccountingSpec
         var after = await Figures.Of(group);
 
         Assert.Equal((0, ""), (ended.ExitCode, ended.Errors));
-        var result = JsonDocument.Parse(ended.Output).RootElement.GetProperty("results")[0];
+        var result = JsonElement.Parse(ended.Output).GetProperty("results")[0];
         var operations = result.GetProperty("reads").GetProperty("count").GetInt64()
             + result.GetProperty("writes").GetProperty("count").GetInt64();
         Assert.Empty(result.GetProperty("failures").EnumerateObject());

@@ -155,7 +155,8 @@ public sealed class TypeProgramsSpec(ITestOutputHelper output)
     {
         using var response = await browser.GetAsync(new Uri($"{site}/session"));
         var text = await response.Content.ReadAsStringAsync();
-        return response.IsSuccessStatusCode ? long.Parse(text) : throw new RedisServerException(text);
+        if (!response.IsSuccessStatusCode) throw new RedisServerException(RedisErrorKind.Unknown, CommandFlags.None, text);
+        return long.Parse(text);
     }
 
     private static async Task<WebApplication> StartSite(int port)

@@ -1,5 +1,4 @@
 using System.Diagnostics;
-using Pipelines.Sockets.Unofficial;
 using StackExchange.Redis;
 
 namespace KvStore.LockContender;
@@ -32,7 +31,7 @@ internal abstract class Contender(string mode)
             {
                 await TryOnce(Guid.NewGuid().ToString(), pace);
             }
-            catch (Exception e) when (e is RedisException or RedisTimeoutException or TaskCanceledException || IsOfClosedPipe(e))
+            catch (Exception e) when (e is RedisException or RedisTimeoutException or TaskCanceledException)
             {
                 // The node is down, or the outcome is unknown. A lock that it may hold expires by itself.
                 await Console.Error.WriteLineAsync($"{mode}: {e.Message}");
@@ -51,10 +50,6 @@ internal abstract class Contender(string mode)
     protected void SayKept(TimeSpan from, TimeSpan leasedAt) => LogHeld(from, TimeSpan.MaxValue, leasedAt);
 
     protected void Say(string what) => Console.WriteLine($"{mode} {what}");
-
-    /// <summary>StackExchange.Redis 2 does not wrap these when it uses a connection that is closing or was reset.</summary>
-    private static bool IsOfClosedPipe(Exception e) =>
-        e is InvalidOperationException { Source: "System.IO.Pipelines" } or ConnectionResetException;
 
     private void LogHeld(TimeSpan from, TimeSpan until, TimeSpan leasedAt)
     {

@@ -77,7 +77,7 @@ public sealed class DescriptionSpec(PackedPackages packages)
         var folder = packages.FreshUser.NewFolder("unpacked tool");
         ZipFile.ExtractToDirectory(packages.Files.Single(file => file.Contains("Tool.any.", StringComparison.Ordinal)), folder);
 
-        ManualLinks.AssertNoneIsBroken(Path.Combine(folder, "tools", "net10.0", "any", "manual"));
+        ManualLinks.AssertNoneIsBroken(Path.Combine(folder, "tools", "net11.0", "any", "manual"));
     }
 
     private static XElement Description(ZipArchive package)

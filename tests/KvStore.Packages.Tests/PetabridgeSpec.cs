@@ -100,7 +100,7 @@ public sealed class PetabridgeSpec(PackedPackages packages)
         await File.WriteAllTextAsync(Path.Combine(folder, name, $"{name}.csproj"), $"""
             <Project Sdk="{sdk}">
               <PropertyGroup>
-                <TargetFramework>net10.0</TargetFramework>
+                <TargetFramework>net11.0</TargetFramework>
                 <ImplicitUsings>enable</ImplicitUsings>
                 <NuGetAudit>false</NuGetAudit>
               </PropertyGroup>

@@ -39,6 +39,6 @@ public sealed class PortableSpec(PackedPackages packages)
     public void The_portable_tool_has_Lua_for_each_system(string library)
     {
         using var package = ZipFile.OpenRead(packages.Files.Single(file => file.Contains("Tool.any.", StringComparison.Ordinal)));
-        Assert.NotNull(package.GetEntry($"tools/net10.0/any/runtimes/{library}"));
+        Assert.NotNull(package.GetEntry($"tools/net11.0/any/runtimes/{library}"));
     }
 }

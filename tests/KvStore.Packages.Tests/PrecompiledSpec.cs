@@ -24,7 +24,7 @@ public sealed class PrecompiledSpec(PackedPackages packages)
             packages.Files.Single(file => file.Contains($"Tool.{runtime}.", StringComparison.Ordinal)));
         foreach (var name in (string[])["KvStore.Cli", "KvStore.Server", "KvStore.Core", "Akka"])
         {
-            using var assembly = package.GetEntry($"tools/net10.0/{runtime}/{name}.dll")!.Open();
+            using var assembly = package.GetEntry($"tools/net11.0/{runtime}/{name}.dll")!.Open();
             Assert.Equal((name, target), (name, TargetOf(assembly)));
         }
     }

@@ -29,7 +29,7 @@ build_program() {
   cp "$here/../$1"/*.cs "$work/$name"
   echo "<Project Sdk='Microsoft.NET.Sdk.Web'>
     <PropertyGroup>
-      <OutputType>Exe</OutputType><TargetFramework>net10.0</TargetFramework><ImplicitUsings>enable</ImplicitUsings>
+      <OutputType>Exe</OutputType><TargetFramework>net11.0</TargetFramework><ImplicitUsings>enable</ImplicitUsings>
     </PropertyGroup>
     <ItemGroup><Reference Include='$libraries/*.dll' Exclude='$libraries/Bank.dll;$libraries/${2:-}.dll' /></ItemGroup>
   </Project>" > "$work/$name/$name.csproj"

@@ -54,7 +54,8 @@ internal static class ConsoleCommand
             (typed, wantsJson) = ([.. typed, Json], false);
         var shell = new ConsoleShell(link, place, wantsJson);
         if (typed.Length > 0) return await shell.RunOne(typed, cancelled);
-        await Console.Error.WriteLineAsync($"connected to {place}, {link.Welcome.Host}; 'help' lists the commands, 'exit' ends");
+        await Console.Error.WriteLineAsync(
+            $"connected to {place}, {link.Welcome.Host}; 'help' lists the commands, 'exit' ends", CancellationToken.None);
         return await shell.RunAll(cancelled);
     }
 

@@ -23,7 +23,7 @@ internal static class Readmission
             If most nodes have their current data, replace the others instead (kv replace). For lost nodes, use --lost.
             To continue, type: {Confirmation}
             {"> "}
-            """);
+            """, CancellationToken.None);
         var typed = await Console.In.ReadLineAsync(cancelled);
         if (typed?.Trim() != Confirmation)
             throw new CliException(ExitCode.Failed, "the confirmation was not typed; nothing was changed.");

@@ -110,7 +110,7 @@ internal static class RecoverCommand
         lost = [.. lost.Union(shown.Items("lost").Select(id => id.GetString()!))];
         Explain(shown, lost);
         var sentence = $"lost {string.Join(' ', lost.Select(id => id[..8]))}";
-        await Console.Error.WriteAsync($"To continue without them, type: {sentence}\n> ");
+        await Console.Error.WriteAsync($"To continue without them, type: {sentence}\n> ", CancellationToken.None);
         if ((await Console.In.ReadLineAsync(cancelled))?.Trim() != sentence)
             throw new CliException(ExitCode.Failed, "the confirmation was not typed; nothing was changed.");
 

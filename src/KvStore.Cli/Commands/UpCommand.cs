@@ -120,25 +120,28 @@ internal static class UpCommand
         if (call.Network is not null) directory.Save(call.Network);
         var isFirst = !cluster.IsFounded;
         if (missing.Count == 0)
-            await Console.Error.WriteLineAsync($"the cluster in {directory.Path} is already running; nothing was started");
+            await Console.Error.WriteLineAsync(
+                $"the cluster in {directory.Path} is already running; nothing was started", CancellationToken.None);
         else cluster = await Start(directory, cluster, missing, cancelled);
 
         var network = directory.NetworkOf(cluster);
         var isAsRequested = network is { CutOff.Count: > 0 } || await UntilConnected(directory, cluster, cancelled);
         RequireRunning(directory, cluster);
         Print(cluster, directory.KeysOf(cluster).Scheme, call.WantsJson);
-        if (network is not null) await Console.Error.WriteLineAsync(DelayText.Of(network));
-        foreach (var site in network?.CutOff ?? []) await Console.Error.WriteLineAsync(DelayText.OfCut(site));
+        if (network is not null) await Console.Error.WriteLineAsync(DelayText.Of(network), CancellationToken.None);
+        foreach (var site in network?.CutOff ?? [])
+            await Console.Error.WriteLineAsync(DelayText.OfCut(site), CancellationToken.None);
         if (cluster.HasTls)
             await Console.Error.WriteLineAsync(
-                $"redis-cli --tls and curl need --cacert {Path.Combine(directory.CertificateFolder, "ca.pem")}");
+                $"redis-cli --tls and curl need --cacert {Path.Combine(directory.CertificateFolder, "ca.pem")}",
+                CancellationToken.None);
         if (isFirst) FirstSteps.Show(directory, cluster, call.Data);
         if (!isAsRequested)
             HttpVerb.Remark(
                 "the nodes are running, but cannot all reach each other, so requests may fail. "
                 + $"{Installation.Kv} status shows their state.");
         if (call.Detach) return isAsRequested ? ExitCode.Done : ExitCode.Unknown;
-        await Console.Error.WriteLineAsync("Ctrl-C stops the cluster.");
+        await Console.Error.WriteLineAsync("Ctrl-C stops the cluster.", CancellationToken.None);
         // Closing the terminal stops the cluster, as Ctrl-C does.
         using var stop = CancellationTokenSource.CreateLinkedTokenSource(cancelled);
         using var disconnect = PosixSignalRegistration.Create(PosixSignal.SIGHUP, signal =>
@@ -212,7 +215,7 @@ internal static class UpCommand
             try
             {
                 await NodeProcess.WaitUntilReady(directory, node, directory.KeysOf(cluster), cancelled);
-                await Console.Error.WriteLineAsync($"node {node.Index} is ready");
+                await Console.Error.WriteLineAsync($"node {node.Index} is ready", CancellationToken.None);
             }
             catch (CliException problem) when (NodeProcess.HasEndedInOrder(node))
             {
@@ -233,7 +236,7 @@ internal static class UpCommand
         {
             if (NodeProcess.IsRunning(node)) NodeProcess.Stop(node, StopsWithin);
             await Console.Error.WriteLineAsync(
-                $"node {node.Index} has left the ring and was not started; its data was not changed");
+                $"node {node.Index} has left the ring and was not started; its data was not changed", CancellationToken.None);
         }
         return cluster;
     }
@@ -318,7 +321,7 @@ internal static class UpCommand
             foreach (var node in cluster.Active.Where(node => !NodeProcess.IsRunning(node) && dead.Add(node.Index)))
                 await Console.Error.WriteLineAsync(
                     $"kv: node {node.Index} has stopped. The reason is in its log: {node.Index}/log. "
-                    + $"{Installation.Kv} up --detach starts it again.");
+                    + $"{Installation.Kv} up --detach starts it again.", CancellationToken.None);
             // Another process may have restarted nodes, so reload the layout.
             if (dead.Count == cluster.Active.Count() && !(directory.Load() ?? cluster).Active.Any(NodeProcess.IsRunning))
                 throw new CliException(ExitCode.Failed, "all nodes have stopped; the reasons are in their logs.");

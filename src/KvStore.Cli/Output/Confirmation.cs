@@ -15,7 +15,7 @@ internal static class Confirmation
 
     public static async Task<bool> IsGiven(CancellationToken cancelled)
     {
-        await Console.Error.WriteAsync("To continue, type: yes\n> ");
+        await Console.Error.WriteAsync("To continue, type: yes\n> ", CancellationToken.None);
 
         // The console's own asynchronous read blocks, and ignores the token.
         var line = await Task.Run(Console.In.ReadLine, cancelled).WaitAsync(cancelled);

@@ -88,7 +88,7 @@ internal sealed partial record CsvLayout(char Separator, int LinesAbove, IReadOn
     private static List<string> Split(string line, char separator)
     {
         using var rows = new CsvSplitter(new StringReader(line), separator, trims: true);
-        return rows.Next() is { } cells && !rows.HasTooManyQuotes ? cells : [];
+        return rows.Next() ?? [];
     }
 
     [GeneratedRegex("""\A"?sep=([^" ])[",;\s]*\z""", RegexOptions.IgnoreCase)]

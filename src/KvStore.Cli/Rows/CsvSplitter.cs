@@ -1,22 +1,15 @@
-using System.Globalization;
+using System.Text.RegularExpressions;
 using CsvHelper;
-using CsvHelper.Configuration;
 
 namespace KvStore.Cli.Rows;
 
 /// <summary>Splits the rows of a CSV text into cells. The text stays open.</summary>
 internal sealed class CsvSplitter : IDisposable
 {
-    /// <summary>
-    /// Bounds the cost of a row, which is otherwise quadratic: CsvHelper copies the row for each cell with a stray quote.
-    /// </summary>
-    public const int MaxStrayCells = 64;
-
-    private readonly TextReader _text;
     private readonly CellLimitReader _limited;
-    private readonly CsvParser _parser;
-    private readonly bool _hasQuotes;
-    private int _strayCells;
+    private readonly CsvParserInput _input;
+    private readonly CsvReader _parser;
+    private readonly bool _trims;
 
     /// <param name="text">The text, positioned at the first row.</param>
     /// <param name="separator">The cell separator.</param>
@@ -24,32 +17,26 @@ internal sealed class CsvSplitter : IDisposable
     /// <param name="hasQuotes">False if a quote is always an ordinary character.</param>
     public CsvSplitter(TextReader text, char separator, bool trims, bool hasQuotes = true)
     {
-        _text = text;
+        _trims = trims;
         _limited = new CellLimitReader(text, separator, trims, hasQuotes);
-        _hasQuotes = hasQuotes;
-        var configuration = new CsvConfiguration(CultureInfo.InvariantCulture)
+        _input = new CsvParserInput(_limited, separator);
+        var options = new CsvReaderOptions
         {
-            Delimiter = $"{separator}",
-            TrimOptions = trims ? TrimOptions.Trim : TrimOptions.None,
-            Mode = hasQuotes ? CsvMode.RFC4180 : CsvMode.NoEscape,
-            IgnoreBlankLines = false,
-            BadDataFound = bad =>
-            {
-                _strayCells++;
-                // A quote in an unquoted cell is an ordinary character, as in: 5" disk.
-                HasOpenQuote |= (trims ? bad.Field.TrimStart(' ') : bad.Field).StartsWith('"');
-            },
+            Separator = _input.Separator,
+            HasHeader = false,
+            Mode = hasQuotes ? CsvMode.Rfc4180 : CsvMode.NoEscape,
+            SkipEmptyLines = false,
+            TrimWhitespace = trims,
+            WhitespaceCharacters = " ",
+            OnMalformedRecord = row => HasOpenQuote = !AreQuotedCellsClosed(row.RawRecord),
         };
-        _parser = new CsvParser(_limited, configuration, leaveOpen: true);
+        _parser = CsvReader.Create(_input, options, leaveOpen: true);
     }
 
-    public int LinesRead => _parser.RawRow;
+    public int LinesRead { get; private set; }
 
     /// <summary>Whether a cell of the last row begins with a quote and does not end with one.</summary>
     public bool HasOpenQuote { get; private set; }
-
-    /// <summary>Whether the last row exceeded <see cref="MaxStrayCells"/>. If so, its remaining cells are missing.</summary>
-    public bool HasTooManyQuotes => _strayCells > MaxStrayCells;
 
     public static BadRowException WrongCount(int columns, int cells) => new(
         $"The header has {columns} columns, and this row has {cells}. "
@@ -59,13 +46,13 @@ internal sealed class CsvSplitter : IDisposable
     /// <exception cref="BadRowException">The row has too many cells. No further row is returned.</exception>
     public List<string>? Next()
     {
-        (_strayCells, HasOpenQuote) = (0, false);
+        HasOpenQuote = false;
         if (_limited.HasRefused || !_parser.Read()) return null;
+        var row = _parser.RawRecord;
+        var lineBreaksInCells = row.Count((byte)'\r') + row.Count((byte)'\n') - row.Count("\r\n"u8);
+        LinesRead += 1 + lineBreaksInCells;
         List<string> cells = [];
-        while (cells.Count < _parser.Count && !HasTooManyQuotes) cells.Add(_parser[cells.Count]);
-        if (!_hasQuotes) return cells;
-        // At the end of a file, the parser mistakes half of a doubled quote for the closing quote.
-        HasOpenQuote |= _text.Peek() < 0 && _parser.RawRecord is [.., '"', '"'] raw && raw.AsSpan().Count('"') % 2 == 1;
+        while (cells.Count < _parser.FieldCount) cells.Add(_input.Restore(_parser.GetString(cells.Count)));
         return cells;
     }
 
@@ -75,15 +62,26 @@ internal sealed class CsvSplitter : IDisposable
         if (HasOpenQuote)
             throw new BadRowException(
                 "A cell begins with a quote, and does not end with one. Write a quote within such a cell twice.");
-        if (HasTooManyQuotes)
-            throw new BadRowException(
-                $"More than {MaxStrayCells} cells have a quote and do not begin with one. "
-                + "Put such a cell in quotes, and write its own twice.");
     }
 
     public void Dispose()
     {
         _parser.Dispose();
+        _input.Dispose();
         _limited.Dispose();
+    }
+
+    /// <summary>
+    /// The parser reports only the first problem of a row. That may be a quote in an unquoted cell, as in <c>5" disk</c>,
+    /// which is an ordinary character here.
+    /// </summary>
+    private bool AreQuotedCellsClosed(string row)
+    {
+        var separator = $@"\u{(int)_input.Separator:X4}";
+        var padding = _trims ? " *" : "";
+        var quoted = $"{padding}\"([^\"]|\"\")*\"{padding}";
+        var unquoted = _trims ? $" *([^ \"{separator}][^{separator}]*)?" : $"([^\"{separator}][^{separator}]*)?";
+        var cell = $"({quoted}|{unquoted})";
+        return Regex.IsMatch(row, $@"\A{cell}({separator}{cell})*\z", RegexOptions.NonBacktracking);
     }
 }

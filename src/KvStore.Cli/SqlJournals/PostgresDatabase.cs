@@ -94,7 +94,7 @@ internal sealed class PostgresDatabase : IDisposable
         {
             var settings = new NpgsqlConnectionStringBuilder(text)
             {
-                Pooling = false, Multiplexing = false, CommandTimeout = 0, TcpKeepAlive = true, ReadBufferSize = 128 << 10,
+                Pooling = false, CommandTimeout = 0, TcpKeepAlive = true, ReadBufferSize = 128 << 10,
             };
             if (settings.Host is { Length: > 0 }) return settings.ConnectionString;
         }

@@ -71,7 +71,7 @@ internal sealed class EmbeddedBackup
         var id = node.Settings.Id;
         _system.ActorOf(Props.Create(() => new BackupSourceActor(id, checkpoints)), BackupSourceActor.Name);
         var destination = new EmbeddedDestination(_options.Destination, _openS3);
-        var ended = Task.WhenAny(stopping, node.Stopped, _system.WhenTerminated);
+        Task ended = Task.WhenAny(stopping, node.Stopped, _system.WhenTerminated);
         while (await GoesOn(LookEvery))
         {
             if (!HasTurn(node)) continue;
@@ -84,7 +84,11 @@ internal sealed class EmbeddedBackup
             await GoesOn(RetryAfter);
         }
 
-        async Task<bool> GoesOn(TimeSpan pause) => await Task.WhenAny(ended, Task.Delay(pause)) != ended;
+        async Task<bool> GoesOn(TimeSpan pause)
+        {
+            await ended.WaitAsync(pause).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            return !ended.IsCompleted;
+        }
     }
 
     private async Task Follow(KvNode node, EmbeddedDestination destination, CancellationToken cancelled)

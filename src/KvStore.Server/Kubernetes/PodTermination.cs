@@ -29,7 +29,7 @@ internal sealed class PodTermination(KubernetesApi api, KvNode node, StopRequest
         while (!stop.Made.IsCompleted)
         {
             await Task.WhenAny(LookForScaledAwayMembers(), stop.Made);
-            await Task.WhenAny(Task.Delay(AdviceInterval), stop.Made);
+            await stop.Made.WaitAsync(AdviceInterval).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
         await WaitUntilStop();
     }
@@ -84,7 +84,7 @@ internal sealed class PodTermination(KubernetesApi api, KvNode node, StopRequest
             }
             if (step is TerminationStep.Leave) await Leave(step.Why);
             else LogOnce(LogLevel.InfoLevel, $"This node keeps running for now, because {step.Why}");
-            await Task.WhenAny(node.Stopped, Task.Delay(Interval));
+            await ((Task)node.Stopped).WaitAsync(Interval).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
     }
 

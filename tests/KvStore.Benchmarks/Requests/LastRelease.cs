@@ -30,11 +30,12 @@ internal static class LastRelease
             throw new IOException(
                 $"Building {Name} needs a clone with the whole history. Fetch it, or use --beside. {cause.Message}", cause);
         }
-        Programs.Execute("tar", "-xf", archive, "-C", Folder);
+        Programs.Execute("tar", "-xf", archive, "-C", Folder, "--exclude=global.json");
         File.Delete(archive);
         Programs.Execute(
             "dotnet", "build", Path.Combine(Folder, "eng", "kv.slnf"), "-c", "Release", "-v", "quiet", "--disable-build-servers",
-            "-p:NuGetAudit=false", "-p:RunAnalyzers=false", "-p:EnforceCodeStyleInBuild=false", $"-p:SourceRevisionId={Commit}");
+            "-p:NuGetAudit=false", "-p:RunAnalyzers=false", "-p:EnforceCodeStyleInBuild=false",
+            "-p:TreatWarningsAsErrors=false", "-p:RollForward=Major", $"-p:SourceRevisionId={Commit}");
         File.WriteAllText(stamp, "");
     }
 }

@@ -120,12 +120,19 @@ public sealed class ForeignFilesSpec
         AssertMistake("line 2: The row has more than", Utf8($"key,value\né,\"{new string('x', BoundedText.MaxRow)}"));
 
     [Fact]
-    public void A_row_may_have_64_cells_with_a_stray_quote_and_no_more()
+    public void A_stray_quote_is_text_and_does_not_hide_an_unclosed_one()
     {
-        Assert.Equal("a=5\" disk", Pairs(Taken(Utf8($"key,value{Times(64, ",note")}\na{Times(64, ",5\" disk")}"))));
-        AssertMistake(
-            "line 2: More than 64 cells have a quote", Utf8($"key,value{Times(64, ",note")}\na{Times(65, ",5\" disk")}"));
+        Assert.Equal("a=5\" disk", Pairs(Taken(Utf8($"key,value{Times(99, ",note")}\na{Times(100, ",5\" disk")}"))));
+        AssertMistake("line 2: A cell begins with a quote", Utf8("key,value\n5\" disk,\"open\nb,2\n"));
     }
+
+    [Fact]
+    public void A_separator_need_not_be_ASCII() =>
+        Assert.Equal("a,b=1§2", Pairs(Taken(Utf8("sep=§\nkey§value\na,b§\"1§2\"\n"))));
+
+    [Fact]
+    public void The_first_key_may_begin_with_the_character_of_a_byte_order_mark() =>
+        Assert.Equal("\uFEFFa=1", Pairs(Taken(Utf8("key,value\n\uFEFFa,1\n"))));
 
     [Theory]
     [InlineData("")]

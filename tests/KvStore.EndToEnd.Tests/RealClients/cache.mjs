@@ -1,7 +1,7 @@
 // node-redis's client-side cache at one node, while another client writes at a second node: node cache.mjs PORT PORT
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
-import { BasicClientSideCache, createClient } from 'redis6';
+import { BasicClientSideCache, createClient } from 'redis';
 
 const [here, there] = process.argv.slice(2).map(port => ({ host: '127.0.0.1', port: Number(port) }));
 const cache = new BasicClientSideCache();

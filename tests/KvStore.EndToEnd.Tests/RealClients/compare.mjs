@@ -148,7 +148,7 @@ async function withNodeRedis(port) {
   await log.add('expire', async () => [await client.expire('k', 50), await client.persist('k'), await client.pTTL('k')]);
   await log.add('scanIterator', async () => {
     const found = new Set();
-    for await (const key of client.scanIterator({ MATCH: 'm[0-3]', COUNT: 2, TYPE: 'string' })) found.add(key);
+    for await (const keys of client.scanIterator({ MATCH: 'm[0-3]', COUNT: 2, TYPE: 'string' })) keys.forEach(key => found.add(key));
     return found;
   }, true);
   await log.add('keys', () => client.keys('m*'), true);

@@ -2,7 +2,7 @@
 // heard after each message. With TIMEOUTS=on, it has the settings of docs/clients/sentinel.md.
 import { readFileSync } from "node:fs";
 import { setTimeout } from "node:timers/promises";
-import { createSentinel } from "redis6";
+import { createSentinel } from "redis";
 
 const [ca, username, password, ...ports] = process.argv.slice(2);
 const socket = { tls: true, ca: readFileSync(ca) };

@@ -110,7 +110,7 @@ public sealed class LogImageClusterSpec
         log.Cluster.Machine(Receiver).Bandwidth = 0;
 
         // Given more time, the source's own background reads would find the damage too.
-        await log.Until(() => !TransfersOf(log, source).Snapshot().Any());
+        await log.Until(() => TransfersOf(log, source).Snapshot().Count == 0);
         await log.World.Delay(Second / 2);
         var found = log.Cluster.Node(source)!.Disk.Damage;
         Assert.True(found.Blocks + found.Healed > 0);

@@ -100,11 +100,26 @@ public sealed class SmallRequestBurstSpec
         {
             Command = "SET {a}# 1",
             Bucket = RedisCluster.Strong,
+            Clients = 4096,
+            SyncMilliseconds = 4000,
+        });
+
+        Assert.InRange(result.CountOf("BUSY"), 2048, 4096);
+    }
+
+    /// <summary>Their runs take turns, so they stay below the partition's limit, and the later ones find no leader.</summary>
+    [Fact]
+    public void A_stalled_partition_refuses_most_pipelined_writes_with_a_known_outcome()
+    {
+        var result = BurstRun.Simulate(new Burst
+        {
+            Command = "SET {a}# 1",
+            Bucket = RedisCluster.Strong,
             Clients = 8,
             RequestsPerClient = 512,
             SyncMilliseconds = 4000,
         });
 
-        Assert.InRange(result.CountOf("BUSY"), 2048, 4096);
+        Assert.InRange(result.CountOf("BUSY") + result.CountOf("TRYAGAIN"), 2048, 4096);
     }
 }

@@ -39,11 +39,11 @@ internal sealed record NodeBuild(string Name, string Server, string Cli)
             if (!File.Exists(stamp))
             {
                 await CheckOut(folder);
-                // A release treats warnings as errors, so an advisory that was published after it would fail its restore.
+                // The release was written for an earlier SDK and runtime, and treats the new warnings as errors.
                 await Run(
                     "dotnet", "build", Path.Combine(folder, parent, project), "-c", "Release", "-v", "quiet", "-nodeReuse:false",
                     "-p:NuGetAudit=false", "-p:RunAnalyzers=false", "-p:EnforceCodeStyleInBuild=false",
-                    $"-p:SourceRevisionId={LastCommit}");
+                    "-p:TreatWarningsAsErrors=false", "-p:RollForward=Major", $"-p:SourceRevisionId={LastCommit}");
                 await File.WriteAllTextAsync(stamp, "");
             }
         }
@@ -60,7 +60,7 @@ internal sealed record NodeBuild(string Name, string Server, string Cli)
         var archive = Path.Combine(folder, "sources.tar");
         Directory.CreateDirectory(folder);
         await Run("git", "-C", Programs.Root, "archive", "--output", archive, LastCommit);
-        await Run("tar", "-xf", archive, "-C", folder);
+        await Run("tar", "-xf", archive, "-C", folder, "--exclude=global.json");
         File.Delete(archive);
     }
 

@@ -39,11 +39,12 @@ internal sealed class ConnectionMessage(PeerConnection connection, IWireMessage 
     {
         try
         {
-            foreach (ref var item in items)
+            for (var index = 0; index < items.Length; index++)
             {
+                var item = items[index];
                 if (item.Kind == LinkItemKind.Part || item.PartsOf != 0) continue;
                 var message = WireCodec.DecodeTransient(item.Body);
-                item = item with { Decoded = (shards > 1 ? EntrySummary.Of(message, shards) : null) ?? (object)message };
+                items[index] = item with { Decoded = (shards > 1 ? EntrySummary.Of(message, shards) : null) ?? (object)message };
             }
         }
         catch (WireFormatException)
