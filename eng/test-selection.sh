@@ -87,7 +87,7 @@ has_planted_bugs() {
   [[ ${#only[@]} -eq 0 ]] || is_in KvStore.Core.Tests "${only[@]}"
 }
 
-# Some projects, such as the Aspire example, are referenced by no test. One part compiles them, so that they stay correct.
+# Some projects, such as examples, are referenced by no test. One part compiles them, so that they stay correct.
 builds_solution() { [[ $mode =~ release|long && ${#only[@]} -eq 0 ]] && has_part components; }
 
 # Whether the chosen tests may run programs other than the .NET SDK and git.

@@ -24,7 +24,7 @@ jobs:
           dotnet-version: 11.0.x
       - run: dotnet restore KvStore.sln -p:NuGetAudit=true -p:NuGetAuditMode=all
 
-  # The solution leaves this example out, because its build needs the Aspire CLI.
+  # The solution does not build this example, because that needs the Aspire CLI.
   aspire:
     runs-on: ubuntu-24.04
     steps:

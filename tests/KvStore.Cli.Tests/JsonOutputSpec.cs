@@ -18,7 +18,7 @@ public sealed class JsonOutputSpec
     [InlineData(ExitCode.NothingThere, "there is no cluster", "get", "fruit")]
     [InlineData(ExitCode.NothingThere, "there is no cluster", "console", "cluster", "show")]
     [InlineData(ExitCode.NothingThere, "there is no cluster", "sites")]
-    [InlineData(ExitCode.Usage, "Required argument missing", "put")]
+    [InlineData(ExitCode.Usage, "Required argument 'key' missing", "put")]
     [InlineData(ExitCode.Usage, "--node must be HOST:PORT", "ring", "--node", "nonsense")]
     [InlineData(ExitCode.Usage, "--nodes must be 1 to 20", "up", "--nodes", "99")]
     [InlineData(ExitCode.Usage, "--policy must be siblings, lww or strong", "up", "--policy", "exact")]

@@ -15,7 +15,7 @@ public sealed class UsageErrorSpec
     [InlineData("bucket ls", "there is no command 'ls'. Did you mean list?", " bucket --help")]
     [InlineData("cert", "cert needs a command: ca", " cert --help")]
     [InlineData("up --detatch", "there is no option '--detatch'. Did you mean --detach?", " up --help")]
-    [InlineData("put fruit", "Required argument missing", " put --help")]
+    [InlineData("put fruit", "Required argument 'value' missing", " put --help")]
     [InlineData("up --nodes 3.5", "--nodes must be 1 to 20.", " up --help")]
     [InlineData("up --port-offset x", "--port-offset must be 0 to 50000.", " up --help")]
     [InlineData("down now", "Unrecognized command or argument 'now'.", " down --help")]

@@ -151,7 +151,7 @@ public sealed class CommandsSpec(ThreeNodes nodes) : SharedClusterSpec(nodes)
     [InlineData(1, "Nothing was changed", "cancel")]
     [InlineData(2, "--node must be HOST:PORT", "ring", "--node", "nonsense")]
     [InlineData(3, "nothing was done", "ring", "--node", "127.0.0.1:1")]
-    [InlineData(2, "Required argument missing", "locate")]
+    [InlineData(2, "Required argument 'key' missing", "locate")]
     public async Task A_failed_command_has_its_exit_code_and_changes_nothing(
         int exitCode, string words, params string[] arguments)
     {

@@ -195,7 +195,8 @@ public sealed class LatchesSpec
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public void A_node_that_fails_with_latches_delays_the_others_only_for_a_failover(bool crashes) => Run(async (world, cluster) =>
+    public void A_node_that_fails_with_latches_delays_the_others_only_for_a_failover(
+        bool crashes) => Run(async (world, cluster) =>
     {
         var failing = await cluster.Connect(2);
         var lone = await cluster.Connect(0);
@@ -221,7 +222,8 @@ public sealed class LatchesSpec
     {
         var pipelining = await cluster.Connect(1);
         await pipelining.Ask("MSET a 0 b 0");
-        var neverReleased = cluster.Nodes.Node(0)!.Latches.AddLone([LatchKey.OfRuns(BucketName.Default).AsExclusive()], holder: null!);
+        var neverReleased = cluster.Nodes.Node(0)!.Latches.AddLone(
+            [LatchKey.OfRuns(BucketName.Default).AsExclusive()], holder: null!);
         Assert.NotNull(neverReleased);
 
         var waited = await world.Time(SendTogether(pipelining, "SET a 1", "SET b 1", "SET c 1", "SET d 1"));

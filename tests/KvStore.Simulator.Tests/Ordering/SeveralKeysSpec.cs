@@ -56,7 +56,8 @@ public sealed class SeveralKeysSpec
     [InlineData(RedisCluster.Default, "key:", 1)]
     [InlineData(RedisCluster.Strong, "key:", 1)]
     [InlineData(RedisCluster.Strong, "", 2_000)]
-    public void Many_clients_on_the_same_keys_all_succeed(string bucket, string prefix, int valueBytes) => Run(async (_, cluster) =>
+    public void Many_clients_on_the_same_keys_all_succeed(
+        string bucket, string prefix, int valueBytes) => Run(async (_, cluster) =>
     {
         string[] keys = [.. Enumerable.Range(0, 10).Select(key => $"{prefix}{key}")];
         var names = string.Join(' ', keys);
