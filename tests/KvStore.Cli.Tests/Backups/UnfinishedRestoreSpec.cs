@@ -87,7 +87,7 @@ public sealed class UnfinishedRestoreSpec
         await target.Write(BucketName.Default, Part(policy, "tags", "a", isFirst: true, isLast: false), default);
         var export = await node.Kv($"export {node.PathOf("tags.jsonl")} --timeout 1", expected: null);
         await node.Kv($"backup {node.PathOf("backups")}");
-        Assert.Equal(":1\r\n", node.Ask("default", "DEL tags absent"));
+        Assert.Equal(":1", node.Ask("default", "DEL tags absent"));
 
         var restore = await node.Kv($"restore {node.PathOf("backups")} --key tags --yes", ExitCode.Unknown);
 

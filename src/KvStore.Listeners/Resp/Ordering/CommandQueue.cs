@@ -89,7 +89,10 @@ internal sealed class CommandQueue(ConnectionTurns turns, IWorkQueue queue, Time
             // blocking command the reader must go on, to notice a disconnect.
             var fillsTurn = _waitingCost >= ConnectionTurns.MaxTurn && turns.IsOverloaded && command.Request.Blocking is null;
             if (fillsTurn) room = (_room ??= new TaskCompletionSource()).Task;
-            mayGrow = hasMoreInput && !fillsTurn && _waitingCost < ConnectionTurns.MaxCost;
+
+            // A command such as PUBLISH ends a run. Starting it at once also puts its messages before the next reply.
+            var endsRun = command is { Scope: { Company: Sharing.Alone, Reach: Extent.None }, Request.Blocking: null };
+            mayGrow = hasMoreInput && !endsRun && !fillsTurn && _waitingCost < ConnectionTurns.MaxCost;
             if (_phase == Phase.Running || (_phase == Phase.Scheduled && mayGrow)) return room;
             _phase = mayGrow ? Phase.Scheduled : Phase.Running;
         }
