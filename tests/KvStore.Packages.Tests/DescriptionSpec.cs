@@ -12,7 +12,7 @@ public sealed class DescriptionSpec(PackedPackages packages)
     public async Task Each_package_has_a_description_a_commit_a_license_an_icon_and_release_notes()
     {
         var commit = await packages.FreshUser.Does(FreshUser.Repository, "git rev-parse HEAD");
-        Assert.Equal(22, packages.Files.Count);
+        Assert.Equal(23, packages.Files.Count);
         foreach (var file in packages.Files)
         {
             using var package = ZipFile.OpenRead(file);

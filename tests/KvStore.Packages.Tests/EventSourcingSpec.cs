@@ -38,7 +38,8 @@ public sealed class EventSourcingSpec(PackedPackages packages)
             await Inspect();
             await InspectInConsoleAndWebUi(Regex.Match(started, @"http://127\.0\.0\.1:\d+").Value);
             await MoveThroughFiles();
-            await Sells("sold 15");
+            // An import renumbers the events, so the projection cannot continue from its offset.
+            await Sells("sold 15", "rebuild");
             await MoveThroughPostgres();
             // The manual's earlier result, and only the one new event.
             await Sells("sold 105", "after 3");
