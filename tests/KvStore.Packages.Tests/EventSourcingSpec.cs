@@ -38,8 +38,7 @@ public sealed class EventSourcingSpec(PackedPackages packages)
             await Inspect();
             await InspectInConsoleAndWebUi(Regex.Match(started, @"http://127\.0\.0\.1:\d+").Value);
             await MoveThroughFiles();
-            // An import renumbers the events, so the projection cannot continue from its offset.
-            await Sells("sold 15", "rebuild");
+            await Sells("sold 15", "after 2");
             await MoveThroughPostgres();
             // The manual's earlier result, and only the one new event.
             await Sells("sold 105", "after 3");
@@ -112,8 +111,10 @@ public sealed class EventSourcingSpec(PackedPackages packages)
     {
         var events = await Does("kv journal events till-1");
         Assert.Contains("is SQL offset 2", await Does("kv journal export --files sql --offset sale=2"), StringComparison.Ordinal);
-        await Does("kv bucket drop journal");
+        await Does("kv bucket drop journal && kv bucket drop projection-sales");
         await Does("kv journal import --files sql && kv journal import --files sql --finish");
+        // An import renumbers the events, so the projection begins anew, with its earlier result.
+        await Does("kv bucket create projection-sales --policy strong && kv put total 10 --bucket projection-sales");
         Assert.Equal(events, await Does("kv journal events till-1"));
     }
 
