@@ -203,6 +203,7 @@ public sealed class ProjectionSpec(SharedCluster shared) : PluginSpec(shared.Nod
         Assert.Matches("Rebuild it", (await Assert.ThrowsAsync<KvException>(() => CatchUp(projection))).Message);
         Assert.Equal(3, await projection.GetAsync<int>("total"));
         await projection.RebuildAsync();
+        Assert.Null((await projection.GetStatusAsync()).Problem);
         await CatchUp(projection);
         Assert.Equal((3, 0, 70), await State(projection));
     }

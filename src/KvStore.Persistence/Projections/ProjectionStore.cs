@@ -74,6 +74,9 @@ internal sealed class ProjectionStore(KvClient client, BucketName bucket, KvProj
         await Create(cancelled);
         await client.Bucket<ProjectionPosition>(bucket.Value).UpdateAsync(PositionKey, at => Cleared(at ?? _initial), cancelled);
 
+        // Otherwise a caller that waits for the rebuild would take the earlier failure for that of the rebuild.
+        await Report(problem: null, cancelled);
+
         ProjectionPosition Cleared(ProjectionPosition at) =>
             at with { Tag = options.Tag, Offset = 0, CheckedTo = null, Rebuilds = at.Rebuilds + 1, IsClearing = true };
     }
