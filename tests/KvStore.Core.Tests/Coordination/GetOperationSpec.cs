@@ -464,6 +464,44 @@ public sealed class GetOperationSpec
         Assert.Equal(GetResult.Done, Assert.Single(Replies()).Result);
     }
 
+    [Theory]
+    [InlineData("the third has it")]
+    [InlineData("the repair is stored")]
+    [InlineData("the repair is refused")]
+    [InlineData("the wait is too long")]
+    [InlineData("the deadline passes")]
+    public void A_read_that_prefers_to_be_monotonic_returns_a_write_of_one_primary_once(string end)
+    {
+        var get = Started(Quorum.Default, options: Plain with { PrefersMonotonic = true });
+        get.OnAnswer(A, Found(New), _effects);
+        get.OnAnswer(B, Found(Old), _effects);
+        Assert.Empty(Replies());
+
+        switch (end)
+        {
+            case "the third has it":
+                get.OnAnswer(C, Found(New), _effects);
+                break;
+            case "the repair is stored":
+                get.OnRepaired(B, _effects);
+                break;
+            case "the repair is refused":
+                get.OnRefused(B, Refusal.Busy, RingEpoch.None, _effects);
+                get.OnRefused(C, Refusal.Unreachable, RingEpoch.None, _effects);
+                break;
+            case "the wait is too long":
+                get.OnHedge(_effects);
+                break;
+            default:
+                get.OnTimeout(_effects);
+                break;
+        }
+
+        var outcome = Assert.Single(Replies());
+        Assert.Equal(GetResult.Done, outcome.Result);
+        Assert.True(outcome.State.StateEquals(New));
+    }
+
     private static SiblingSet LargeSetOf(NodeId writer)
     {
         var members = Enumerable.Range(0, 1000).Aggregate(Members.Empty(ObjectType.Set), (all, i) => all.With(Counter.TextOf(i)));

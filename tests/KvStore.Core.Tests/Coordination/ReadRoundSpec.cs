@@ -70,8 +70,45 @@ public sealed class ReadRoundSpec
             Assert.True(round.TryAdd(Settled(), Quorum.Default, AllReachable));
             round.OnState(0, A, Whole(isOlderFirst ? older : other), !isOlderFirst || isOlderChanging);
             var progress = round.OnState(0, B, Whole(isOlderFirst ? other : older), isOlderFirst || isOlderChanging);
+            if (progress == ReadRound.Progress.Waiting) progress = round.OnState(0, C, Whole(other));
             return progress == ReadRound.Progress.Agreed ? round.StateOf(0).Bytes.ToArray() : null;
         }
+    }
+
+    [Theory]
+    [InlineData(1, false)]
+    [InlineData(2, true)]
+    [InlineData(3, true)]
+    public void A_write_that_one_primary_has_is_returned_only_if_the_third_has_it_too(int versionAtThird, bool isAgreed)
+    {
+        List<SiblingSet> versions = [SiblingSet.Empty, Single(B, 1)];
+        versions.Add(versions[1].Update(versions[1].Context, Value(B, 2)));
+        versions.Add(versions[2].Update(versions[2].Context, Value(B, 3)));
+        var round = new ReadRound(A);
+        Assert.True(round.TryAdd(Settled(), Quorum.Default, AllReachable));
+        round.OnState(0, A, Whole(versions[1]), isChanging: true);
+
+        Assert.Equal(ReadRound.Progress.Waiting, round.OnState(0, B, Whole(versions[2])));
+        Assert.Equal(C, Assert.Single(round.Confirmations).Node);
+        Assert.Equal([B], round.AgreeingOf(0));
+        Assert.Equal([B, C], round.AskedOf(0));
+
+        var progress = round.OnState(0, C, Whole(versions[versionAtThird]));
+
+        Assert.Equal(isAgreed ? ReadRound.Progress.Agreed : ReadRound.Progress.Differs, progress);
+        Assert.Equal(BytesOf(versions[2]), round.StateOf(0).Bytes.ToArray());
+    }
+
+    [Fact]
+    public void A_write_in_progress_needs_no_confirmation_while_the_third_primary_is_unhealthy()
+    {
+        var older = Single(B, 1);
+        var round = new ReadRound(A);
+        Assert.True(round.TryAdd(Settled(), Quorum.Default, Without(C)));
+        round.OnState(0, A, Whole(older), isChanging: true);
+
+        Assert.Equal(ReadRound.Progress.Agreed, round.OnState(0, B, Whole(older.Update(older.Context, Value(B, 2)))));
+        Assert.Empty(round.Confirmations);
     }
 
     [Fact]
@@ -132,6 +169,7 @@ public sealed class ReadRoundSpec
             List<(NodeId From, StoredReply Reply)> replies = [(A, local.IsEmpty ? default : Whole(local)), (B, Header(remote))];
             if (isHeaderFirst) replies.Reverse();
             var progress = replies.ConvertAll(one => round.OnState(0, one.From, one.Reply, areChanging))[^1];
+            if (progress == ReadRound.Progress.Waiting) progress = round.OnState(0, C, Header(newer));
             return progress == ReadRound.Progress.Agreed ? round.StateOf(0).Bytes.ToArray() : null;
         }
     }

@@ -53,6 +53,7 @@ internal sealed class GetOperation
     private bool _readsAll;
     private bool _hedged;
     private bool _confirming;
+    private bool _isConfirmationLate;
     private bool _replied;
     private bool _finished;
     private RingEpoch _awaitedEpoch;
@@ -201,8 +202,14 @@ internal sealed class GetOperation
     /// </summary>
     public void OnHedge(List<GetEffect> effects)
     {
-        if (_finished || _replied || _confirming)
+        if (_finished || _replied)
             return;
+        if (_confirming)
+        {
+            GiveUpConfirmation(effects);
+            return;
+        }
+
         ReadFromAll(effects);
         if (!_hedged && _options.ReplaceAfter > _options.HedgeAfter)
         {
@@ -221,6 +228,8 @@ internal sealed class GetOperation
     /// <summary>The deadline has passed.</summary>
     public void OnTimeout(List<GetEffect> effects)
     {
+        if (!_finished && !_replied && _confirming)
+            GiveUpConfirmation(effects);
         if (_finished)
             return;
         if (!_replied)
@@ -382,6 +391,8 @@ internal sealed class GetOperation
         // A write has reached only A. This read returns it from A and B, and the next one, from B and C, would not.
         if (isDone && _options.Monotonic)
             isDone = Confirmed(effects);
+        else if (isDone && _options.PrefersMonotonic)
+            isDone = !AwaitsConfirmation(effects);
 
         if (isDone)
         {
@@ -495,12 +506,7 @@ internal sealed class GetOperation
     /// <summary>Whether enough primaries hold the result for every later read of R to see it. Starts repairs if not.</summary>
     private bool Confirmed(List<GetEffect> effects)
     {
-        _confirming = true;
-        foreach (var (node, answer) in _answers)
-        {
-            if (IsAuthoritative(node, answer) && answer.Set.Dominates(_merged))
-                _upToDate.Add(node);
-        }
+        FixResult();
 
         // No state is older than the empty one.
         if (_merged.IsEmpty)
@@ -514,6 +520,48 @@ internal sealed class GetOperation
         RepairStale(effects);
         RepairUnasked(effects);
         return false;
+    }
+
+    /// <summary>Like <see cref="Confirmed"/> with the opposite result, for a read that must stay available.</summary>
+    private bool AwaitsConfirmation(List<GetEffect> effects)
+    {
+        if (!_confirming)
+        {
+            // Reads of fewer than a majority need not overlap, and neither do those beside a network partition.
+            var readsMajority = Math.Min(_needed.R, PrimariesAnswered()) >= _needed.Majority;
+            if (!readsMajority || !AnyPrimaryIsBehind())
+                return false;
+            effects.Add(new GetEffect.StartHedgeTimer(_options.ReplaceAfter));
+        }
+
+        FixResult();
+        if (_isConfirmationLate || IsReplicatedTo(_preferenceList.Primaries))
+            return false;
+        ReadFromAll(effects);
+        RepairStale(effects);
+        return PrimariesOutstanding() > 0 || _repairing.Count > 0;
+    }
+
+    private void GiveUpConfirmation(List<GetEffect> effects)
+    {
+        if (_options.Monotonic)
+            return;
+        _isConfirmationLate = true;
+        CheckQuorum(effects);
+    }
+
+    private bool AnyPrimaryIsBehind() =>
+        _answers.Exists(known => IsAuthoritative(known.Node, known.Answer) && !known.Answer.Set.Dominates(_merged));
+
+    /// <summary>Stops merging further replies, and records the primaries that have replied with the result.</summary>
+    private void FixResult()
+    {
+        _confirming = true;
+        foreach (var (node, answer) in _answers)
+        {
+            if (IsAuthoritative(node, answer) && answer.Set.Dominates(_merged))
+                _upToDate.Add(node);
+        }
     }
 
     private bool IsReplicatedTo(ImmutableArray<NodeId> primaries) =>

@@ -31,6 +31,12 @@ internal sealed record ReadOptions
     /// </summary>
     public bool Monotonic { get; init; }
 
+    /// <summary>
+    /// Whether a read of a majority whose replies differ waits like a <see cref="Monotonic"/> one. It gives that up if the
+    /// repairs are refused, or take longer than <see cref="ReplaceAfter"/>, so no fault makes it fail.
+    /// </summary>
+    public bool PrefersMonotonic { get; init; }
+
     /// <summary>Tests whether a node is slow. Slow primaries are queried last.</summary>
     public Func<NodeId, bool> IsSlow { get; init; } = static _ => false;
 

@@ -10,12 +10,12 @@ namespace KvStore.Core.Coordination;
 
 /// <summary>
 /// The state machine for a batch of quorum reads, across partitions. It handles only the common case: each read asks as many
-/// healthy primaries as its quorum needs, and they return the same bytes or differ only by a write in progress. Only the nearest
-/// one must send the value. Any other read continues in a <see cref="GetOperation"/>, which takes over <see cref="AskedOf"/> and
-/// <see cref="AgreeingOf"/>. Not thread-safe.
-/// <para>Invariants: (1) a read is agreed only when every primary that it has asked has replied with its result, or with a state
-/// that the result supersedes; (2) a result is never a header. <c>ReadRoundSpec</c> checks these, and compares the round with a
-/// <see cref="GetOperation"/>.</para>
+/// healthy primaries as its quorum needs, and they return the same bytes or differ only by a write in progress, which another
+/// primary confirms. Only the nearest one must send the value. Any other read continues in a <see cref="GetOperation"/>, which
+/// takes over <see cref="AskedOf"/> and <see cref="AgreeingOf"/>. Not thread-safe.
+/// <para>Invariants: (1) a result is the newest state of a whole quorum; (2) while all primaries are healthy, every later read of
+/// a majority includes one that has it; (3) a result is never a header. <c>ReadRoundSpec</c> checks these, and compares the round
+/// with a <see cref="GetOperation"/>.</para>
 /// </summary>
 /// <param name="self">The coordinating node, which is asked first if it is a primary.</param>
 /// <param name="capacity">The expected number of reads.</param>
@@ -39,6 +39,12 @@ internal sealed class ReadRound(NodeId self, int capacity = 1)
 
     /// <summary>The nodes to ask, each with the numbers of its reads in the order of its message.</summary>
     public List<(NodeId Node, List<int> Reads)> Targets { get; } = new(capacity: 2);
+
+    /// <summary>
+    /// The further nodes to ask, each with the reads whose results it must confirm. A header suffices. The owner sends these
+    /// queries, and clears the list.
+    /// </summary>
+    public List<(NodeId Node, List<int> Reads)> Confirmations => field ??= [];
 
     /// <summary>The first healthy candidate of the last read that was added, if it is not asked; otherwise null.</summary>
     public NodeId? SkippedLeader =>
@@ -75,7 +81,14 @@ internal sealed class ReadRound(NodeId self, int capacity = 1)
             else Targets.Add((node, new List<int>(_reads.Capacity) { _reads.Count }));
         }
         var source = local != 0 ? local : (uint)Distances.Nearest(primaries, asked);
-        _reads.Add(new Read { PreferenceList = preferenceList, Asked = asked, ValueSource = source });
+        _reads.Add(new Read
+        {
+            PreferenceList = preferenceList,
+            Asked = asked,
+            Spare = healthy & ~asked,
+            ValueSource = source,
+            CopiesNeeded = needed > primaries.Length / 2 ? primaries.Length - needed + 1 : 1,
+        });
         return true;
     }
 
@@ -87,14 +100,7 @@ internal sealed class ReadRound(NodeId self, int capacity = 1)
     }
 
     /// <summary>Returns the reads that a node is asked for, or null if there are none.</summary>
-    public List<int>? ReadsAt(NodeId node)
-    {
-        foreach (ref var target in CollectionsMarshal.AsSpan(Targets))
-        {
-            if (target.Node == node) return target.Reads;
-        }
-        return null;
-    }
+    public List<int>? ReadsAt(NodeId node) => ReadsIn(Targets, node);
 
     /// <summary>Records a node's reply of any kind. Returns false unless it was awaited.</summary>
     public bool OnReplied(int number, NodeId from)
@@ -124,11 +130,17 @@ internal sealed class ReadRound(NodeId self, int capacity = 1)
         {
             if (read.State.IsHeader) read.State = stored;
         }
+        else if (read.IsConfirming)
+        {
+            var hasResult = read.State.Decode() is { } result && stored.Decode()?.Dominates(result) == true;
+            if (!hasResult) return Progress.Differs;
+        }
         else
         {
             // The first replica may have missed an acknowledged write that this one has.
-            var isResolved = TakeNewer(ref read, bit, stored, isChanging);
-            if (!isResolved) return Progress.Differs;
+            var holders = TakeNewer(ref read, bit, stored, isChanging);
+            if (holders == 0) return Progress.Differs;
+            if (TryAskToConfirm(number, holders)) return Progress.Waiting;
         }
         read.HasIdleReplica |= !isChanging;
         read.Agreeing |= bit;
@@ -144,7 +156,7 @@ internal sealed class ReadRound(NodeId self, int capacity = 1)
 
     public IEnumerable<NodeId> AskedOf(int number) => NodesOf(number, At(number).Asked);
 
-    /// <summary>Returns the nodes that have replied with <see cref="StateOf"/>.</summary>
+    /// <summary>Returns the nodes that have replied with <see cref="StateOf"/>, or have confirmed it.</summary>
     public IEnumerable<NodeId> AgreeingOf(int number) => NodesOf(number, At(number).Agreeing);
 
     public StoredReply StateOf(int number) => At(number).State;
@@ -156,26 +168,60 @@ internal sealed class ReadRound(NodeId self, int capacity = 1)
 
     /// <summary>
     /// Resolves a difference in the last reply, if only replicas that are writing the key are behind. That is normal for a hot
-    /// key, and a repair would only repeat the write. If a replica stays behind, a later read repairs it.
+    /// key, and a repair would only repeat the write. Returns the replicas with the newer state, or none if it is unresolved.
     /// </summary>
-    private static bool TakeNewer(ref Read read, uint bit, in StoredReply stored, bool isChanging)
+    private static uint TakeNewer(ref Read read, uint bit, in StoredReply stored, bool isChanging)
     {
         // If a further reply differed, the GetOperation would take over the newer state as the reply of the replica that is
         // behind, and would not repair it.
         var isLastReply = (read.Agreeing | bit) == read.Asked;
-        if (!isLastReply) return false;
-        if (read.State.Decode() is not { } earlier) return false;
-        if (stored.Decode() is not { } last) return false;
+        if (!isLastReply) return 0;
+        if (read.State.Decode() is not { } earlier) return 0;
+        if (stored.Decode() is not { } last) return 0;
 
         // A replica that is behind and idle has missed the write. Without a repair, it would stay behind after every read.
         // If the newer state is only a header, its replica must be asked for the value.
-        if (earlier.Dominates(last)) return isChanging && !read.State.IsHeader;
-        if (read.HasIdleReplica || stored.IsHeader) return false;
+        if (earlier.Dominates(last)) return isChanging && !read.State.IsHeader ? read.Agreeing : 0;
+        if (read.HasIdleReplica || stored.IsHeader) return 0;
 
         // The states are concurrent. Either one alone may lack an acknowledged write.
-        if (!last.Dominates(earlier)) return false;
+        if (!last.Dominates(earlier)) return 0;
         read.State = stored;
+        return bit;
+    }
+
+    /// <summary>
+    /// Asks spare primaries in place of those that are behind. A write has reached only A, and this read has asked A and B. If it
+    /// returned that write now, the next read could ask B and C, and go back to the old value.
+    /// </summary>
+    private bool TryAskToConfirm(int number, uint holders)
+    {
+        ref var read = ref At(number);
+        var primaries = read.PreferenceList.Primaries;
+        var isOnEnoughPrimaries = BitOperations.PopCount(holders) >= read.CopiesNeeded;
+        var hasEnoughSpares = BitOperations.PopCount(holders | read.Spare) >= read.CopiesNeeded;
+        if (isOnEnoughPrimaries || !hasEnoughSpares) return false;
+
+        read.IsConfirming = true;
+        read.Agreeing = holders;
+        read.Asked = Fill(holders, read.Spare, read.CopiesNeeded);
+        for (var rest = read.Asked & ~holders; rest != 0; rest &= rest - 1)
+        {
+            var node = primaries[BitOperations.TrailingZeroCount(rest)];
+            if (ReadsIn(Confirmations, node) is { } reads) reads.Add(number);
+            else Confirmations.Add((node, [number]));
+        }
+
         return true;
+    }
+
+    private static List<int>? ReadsIn(List<(NodeId Node, List<int> Reads)> targets, NodeId node)
+    {
+        foreach (ref var target in CollectionsMarshal.AsSpan(targets))
+        {
+            if (target.Node == node) return target.Reads;
+        }
+        return null;
     }
 
     private static uint LeaderAmong(PreferenceList list, uint healthy)
@@ -208,10 +254,21 @@ internal sealed class ReadRound(NodeId self, int capacity = 1)
         public PreferenceList PreferenceList;
         public StoredReply State;
         public uint Asked;
+
+        /// <summary>The healthy primaries that were not asked at first.</summary>
+        public uint Spare;
+
         public uint ValueSource;
         public uint Replied;
         public uint Agreeing;
+
+        /// <summary>The number of primaries that must have a state, so that every later read includes one of them.</summary>
+        public int CopiesNeeded;
+
         public bool HasIdleReplica;
+
+        /// <summary>Whether <see cref="State"/> is final, and the remaining replies only confirm it.</summary>
+        public bool IsConfirming;
 
         public readonly uint BitOf(NodeId node)
         {

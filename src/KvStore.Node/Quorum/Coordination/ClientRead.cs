@@ -29,6 +29,8 @@ internal sealed class ClientRead(
 
     protected override bool IsUse => !get.IsInspection;
 
+    protected override bool PrefersMonotonic => true;
+
     /// <summary>Records a read in the metrics, and returns the reply to its client.</summary>
     public static IWireMessage Conclude(RequestContext node, ClientProtocol.Get get, GetOutcome outcome, TimeSpan took)
     {

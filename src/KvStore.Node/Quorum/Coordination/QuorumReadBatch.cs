@@ -27,6 +27,10 @@ internal sealed class QuorumReadBatch(RequestContext context, RequestCapacity sl
     private TimeSpan _longestBudget;
     private TimeSpan _began;
     private Alarm? _alarm;
+
+    /// <summary>The reads of each further message. The tag of its replies is the complement of its index.</summary>
+    private List<List<int>>? _confirmations;
+
     private int _keyBytes;
     private int _ended;
     private int _released;
@@ -60,35 +64,21 @@ internal sealed class QuorumReadBatch(RequestContext context, RequestCapacity sl
         _began = context.Alarms.Now;
         var hedge = context.Timeouts.Hedge;
         context.Alarms.SetAt(ref _alarm, _began + (hedge > TimeSpan.Zero ? hedge : _shortestBudget), Self);
-        foreach (var (node, reads) in _round.Targets)
-        {
-            var keys = new BatchProtocol.ReadEntry[reads.Count];
-            var (ring, needed) = (context.Ring, RingEpoch.None);
-            for (var i = 0; i < keys.Length; i++)
-            {
-                var partition = _round.PreferenceListOf(reads[i]).Partition;
-                var get = At(reads[i]).Get!;
-                var acceptsHeader = !_round.NeedsValueFrom(reads[i], node);
-                keys[i] = new BatchProtocol.ReadEntry(partition, get.Key, get.ReplyLimit, acceptsHeader);
-                if (needed != epoch && ring.OldestLike(partition, epoch) is var oldest && oldest > needed) needed = oldest;
-            }
-            var request = new BatchProtocol.ReadKeys(needed, _longestBudget, keys);
-            if (node != context.Self) Outbox.Tell(context.Peers.Link(node), request, Self);
-            else if (!context.Table.Send(request, Self, Outbox))
-                Self.Tell(new ReplicaProtocol.ReplicaRefused(node, Refusal.NotReady, RingEpoch.None));
-        }
+        foreach (var (node, reads) in _round.Targets) Ask(node, reads, Self);
     }
 
     public override void OnMessage(object message)
     {
         switch (message)
         {
-            case BatchProtocol.EntryReplies replies when _round.ReadsAt(replies.Node) is { } reads:
-                var took = context.Alarms.Now - _began;
-                foreach (ref var reply in replies.Replies.AsSpan()) OnReply(reads[reply.Index], replies.Node, reply, took);
+            case BatchProtocol.EntryReplies replies:
+                OnAnswer(_round.ReadsAt(replies.Node), replies);
                 break;
-            case ReplicaProtocol.ReplicaRefused refused when _round.ReadsAt(refused.Node) is { } refusedReads:
-                foreach (var number in refusedReads) OnReply(number, refused.Node, new(0, refused), TimeSpan.Zero);
+            case ReplicaProtocol.ReplicaRefused refused:
+                OnAnswer(_round.ReadsAt(refused.Node), refused);
+                break;
+            case Tagged { Tag: < 0 } confirmation:
+                OnAnswer(_confirmations![(int)~confirmation.Tag], confirmation.Answer);
                 break;
             case Tagged tagged:
                 Continue((int)tagged.Tag, tagged.Answer);
@@ -97,6 +87,7 @@ internal sealed class QuorumReadBatch(RequestContext context, RequestCapacity sl
                 HedgeOverdue();
                 break;
         }
+        AskToConfirm();
         ReleaseSlots(_ended);
         IsFinished = _ended == Count;
     }
@@ -109,6 +100,51 @@ internal sealed class QuorumReadBatch(RequestContext context, RequestCapacity sl
     }
 
     private ref Entry At(int number) => ref CollectionsMarshal.AsSpan(_entries)[number];
+
+    private void Ask(NodeId node, List<int> reads, IActorRef replyTo)
+    {
+        var keys = new BatchProtocol.ReadEntry[reads.Count];
+        var ring = context.Ring;
+        var needed = RingEpoch.None;
+        for (var i = 0; i < keys.Length; i++)
+        {
+            var partition = _round.PreferenceListOf(reads[i]).Partition;
+            var get = At(reads[i]).Get!;
+            var acceptsHeader = !_round.NeedsValueFrom(reads[i], node);
+            keys[i] = new BatchProtocol.ReadEntry(partition, get.Key, get.ReplyLimit, acceptsHeader);
+            if (needed != epoch && ring.OldestLike(partition, epoch) is var oldest && oldest > needed) needed = oldest;
+        }
+        var request = new BatchProtocol.ReadKeys(needed, _longestBudget, keys);
+        if (node != context.Self) Outbox.Tell(context.Peers.Link(node), request, replyTo);
+        else if (!context.Table.Send(request, replyTo, Outbox))
+            replyTo.Tell(new ReplicaProtocol.ReplicaRefused(node, Refusal.NotReady, RingEpoch.None));
+    }
+
+    private void AskToConfirm()
+    {
+        foreach (var (node, reads) in _round.Confirmations)
+        {
+            (_confirmations ??= []).Add(reads);
+            Ask(node, reads, new TaggedRef(Self, -_confirmations.Count));
+        }
+        _round.Confirmations.Clear();
+    }
+
+    /// <param name="reads">The reads of the message that is answered; null if the node was sent none.</param>
+    /// <param name="answer">Replies to some of them, or a refusal of the rest.</param>
+    private void OnAnswer(List<int>? reads, object answer)
+    {
+        if (reads is null) return;
+        if (answer is BatchProtocol.EntryReplies replies)
+        {
+            var took = context.Alarms.Now - _began;
+            foreach (ref var reply in replies.Replies.AsSpan()) OnReply(reads[reply.Index], replies.Node, reply, took);
+        }
+        else if (answer is ReplicaProtocol.ReplicaRefused refused)
+        {
+            foreach (var number in reads) OnReply(number, refused.Node, new(0, refused), TimeSpan.Zero);
+        }
+    }
 
     /// <summary>A read that has asked another site stays in the round for that round trip longer.</summary>
     private void HedgeOverdue()

@@ -59,6 +59,9 @@ internal abstract class ReadDriver(RequestContext context, PreferenceList prefer
     /// <summary>Whether the read counts as a use of the key. The leader of a command records that itself.</summary>
     protected virtual bool IsUse => false;
 
+    /// <inheritdoc cref="ReadOptions.PrefersMonotonic"/>
+    protected virtual bool PrefersMonotonic => false;
+
     /// <summary>The largest state for which memory is reserved; 0 for no limit.</summary>
     protected abstract int MaxBytes { get; }
 
@@ -154,6 +157,7 @@ internal abstract class ReadDriver(RequestContext context, PreferenceList prefer
             InitialFanout = initialFanout,
             Nearest = context.Self,
             Monotonic = monotonic,
+            PrefersMonotonic = PrefersMonotonic,
             IsSlow = context.IsSlow,
             Distances = context.Peers.Distances,
         };
