@@ -40,6 +40,19 @@ internal static class BatchProtocol
         public PartitionId PartitionOf(int index) => Entries[index].Partition;
     }
 
+    /// <summary>Committed parts of transactions, which a primary applies from its own records. It has no reply.</summary>
+    public sealed record CommitParts(PartCommit[] Entries) : IReplicaBatch, IWireMessage
+    {
+        public int Count => Entries.Length;
+
+        public PartitionId PartitionOf(int index) => Entries[index].Partition;
+    }
+
+    /// <param name="Partition">The part's partition.</param>
+    /// <param name="Transaction">The id of its transaction.</param>
+    /// <param name="Stamp">Names the evaluation of the part that the decision has chosen.</param>
+    public sealed record PartCommit(PartitionId Partition, RequestId Transaction, ulong Stamp);
+
     /// <summary>The replies to some entries of a batch. Within a node, they may be messages without a wire format.</summary>
     public sealed record EntryReplies(NodeId Node, EntryReply[] Replies) : IWireMessage, INoSerializationVerificationNeeded;
 

@@ -38,6 +38,7 @@ internal static class EntrySamples
         ])),
         ("entry-replies-headers", new EntryReplies(
             Node, [new(0, null, Data) { IsHeader = true }, new(1, null, Data) { IsHeader = true, IsChanging = true }])),
+        ("commit-parts", new CommitParts([new(new(5), new(9, 300), ulong.MaxValue), new(new(217), new(9, 301), Stamp: 1)])),
         ("batch-with-entries", new NodeProtocol.Batch(new LinkBatch(
             1, 2, 3, 4, WantsAck: false, TimeSpan.Zero, [LinkItem.Of(LinkItemKind.Answer, 5, TimeSpan.MaxValue, Data, 256)]))),
     ];

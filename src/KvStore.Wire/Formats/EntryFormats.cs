@@ -5,11 +5,12 @@ using static KvStore.Wire.ReplicaProtocol;
 namespace KvStore.Wire.Formats;
 
 /// <summary>
-/// The messages of <see cref="BatchProtocol"/>: numbers 82 to 84. An entry omits the fields that it shares with the one before.
+/// The messages of <see cref="BatchProtocol"/>: numbers 82 to 84, and 193. An entry omits the fields that it shares with the one
+/// before.
 /// </summary>
 internal static class EntryFormats
 {
-    private const int MinRead = 3, MinStore = 8, MinReply = 1;
+    private const int MinRead = 3, MinStore = 8, MinReply = 1, MinCommit = 4;
 
     /// <summary>The flags of a store. Each announces a field, except <see cref="WholeStore"/>, which stands alone.</summary>
     private const byte NewEpoch = 1, NewBudget = 2, NewBucket = 4, NewLeader = 8, WholeStore = 16;
@@ -26,6 +27,7 @@ internal static class EntryFormats
         new MessageFormat<ReadKeys>(82, WriteReads, ReadReads),
         new MessageFormat<StoreKeys>(83, WriteStores, ReadStores) { CopiesBytes = true },
         new MessageFormat<EntryReplies>(84, WriteReplies, ReadReplies),
+        new MessageFormat<CommitParts>(193, WriteCommits, ReadCommits),
     ];
 
     private static void WriteReads(WireWriter writer, ReadKeys message)
@@ -178,6 +180,25 @@ internal static class EntryFormats
             };
         }
         return new EntryReplies(node, replies);
+    }
+
+    private static void WriteCommits(WireWriter writer, CommitParts message)
+    {
+        writer.Count(message.Count);
+        foreach (var commit in message.Entries)
+        {
+            writer.Partition(commit.Partition);
+            writer.Request(commit.Transaction);
+            writer.Number(commit.Stamp);
+        }
+    }
+
+    private static CommitParts ReadCommits(ref WireReader reader)
+    {
+        var entries = new PartCommit[ReadCount(ref reader, MinCommit)];
+        for (var i = 0; i < entries.Length; i++)
+            entries[i] = new PartCommit(reader.Partition(), reader.Request(), reader.Number());
+        return new CommitParts(entries);
     }
 
     private static int ReadCount(ref WireReader reader, int entrySize) =>

@@ -204,7 +204,8 @@ public sealed class PreparedPartSpec
         var (queues, effects) = (new LeaderQueues(), new List<LeaderEffect>());
         var (first, waiting, again) = (Prepare(1, Increment), Prepare(2, Increment), Prepare(1, Increment, round: 2));
         var finish = Finish(1, TransactionDecision.Abort);
-        (first.Stamp, again.Stamp) = (1, 2);
+        first.Receipt = new PartReceipt(stamp: 1, changes: []);
+        again.Receipt = new PartReceipt(stamp: 2, changes: []);
         Assert.Same(first, RunAfter(first));
         Assert.Null(RunAfter(waiting));
         Assert.Same(again, RunAfter(again));
@@ -219,6 +220,33 @@ public sealed class PreparedPartSpec
             queues.End(batch, freshUntil: null);
             return batch.Part;
         }
+    }
+
+    [Fact]
+    public void A_plain_write_takes_its_turn_between_two_reservations_and_joins_no_batch()
+    {
+        var queues = new LeaderQueues();
+        var effects = new List<LeaderEffect>();
+        var first = Prepare(1, Increment);
+        var second = Prepare(2, Increment);
+        first.Receipt = new PartReceipt(stamp: 1, changes: []);
+        Add(first.Keys, first);
+        queues.End(Next()!, freshUntil: null);
+        Assert.True(queues.IsInUse(SomeKey));
+        Add([SomeKey], PlainWrite.Instance);
+        Add(second.Keys, second);
+        Assert.Null(Next());
+        Assert.Empty(effects);
+
+        queues.EndHold(first.Record);
+
+        Assert.Same(second, Next()!.Part);
+        Assert.Same(PlainWrite.Instance, Assert.IsType<LeaderEffect.StartWrite>(Assert.Single(effects)).Call.Function);
+
+        void Add(BucketKey[] keys, IKeyFunction function) =>
+            queues.Add(keys, BucketDefinition.Default(3), new BatchCall(new RequestId(9, 1), function, TimeSpan.MaxValue));
+
+        CommandBatch? Next() => queues.Next(generation: 1, TimeSpan.Zero, effects);
     }
 
     [Theory]

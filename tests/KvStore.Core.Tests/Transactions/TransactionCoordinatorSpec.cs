@@ -38,11 +38,12 @@ public sealed class TransactionCoordinatorSpec
         ended => Assert.IsType<TransactionOutcome.Done>(ended.Outcome)));
 
     [Fact]
-    public void A_commit_takes_three_rounds_and_is_reported_even_if_a_part_misses_it()
+    public void A_commit_is_reported_after_its_decision_and_stays_so_if_a_part_misses_it()
     {
         Call(CallEnding.Commit, 1, 2);
         Answer(StepKind.TryPrepare, Prepared(7), Prepared(8));
         Answer(StepKind.Propose, StepResult.Of(_sent[0].Step.Decision));
+        Assert.IsType<TransactionOutcome.Done>(_coordinator.Outcome);
         Answer(StepKind.Finish, new StepResult(StepOutcome.Released), new StepResult(StepOutcome.Unknown));
 
         Assert.IsType<TransactionOutcome.Done>(_coordinator.Outcome);

@@ -61,6 +61,39 @@ public sealed class MissedStepSpec : IDisposable
         Assert.Equal("10", await FinalValue());
     });
 
+    [Fact]
+    public void A_primary_that_misses_the_commit_of_its_part_asks_for_the_decision() => Run(async (leader, next, last) =>
+    {
+        var transaction = BeginAt(leader);
+        Assert.NotNull((await transaction.Hold([Increment()])).Replies);
+        await Wait(0.1);
+        Nodes.Crash(last, CrashKind.Silent);
+        Assert.NotNull((await transaction.Commit([], [])).Replies);
+        await Wait(0.5);
+        Assert.Empty(PartsOn(next));
+
+        await Nodes.Start(last);
+
+        Assert.Equal("2", await FinalValue());
+    });
+
+    [Fact]
+    public void A_primary_that_missed_the_reservation_gets_its_result() => Run(async (leader, _, last) =>
+    {
+        var transaction = BeginAt(leader);
+        Nodes.Crash(last, CrashKind.Reset);
+        Assert.NotNull((await transaction.Hold([Increment()])).Replies);
+        await Nodes.Start(last);
+        await Nodes.Connected();
+        Assert.NotNull((await transaction.Commit([], [])).Replies);
+        await Wait(0.1);
+
+        var result = await Convergence.CopyOn(Nodes, leader, KeyOf(Counter));
+        var copy = await Convergence.CopyOn(Nodes, last, KeyOf(Counter));
+        Assert.True(copy!.Set.StateEquals(result!.Set));
+        Assert.Equal("2", await FinalValue());
+    });
+
     /// <summary>The missing majority may hold a committed reservation.</summary>
     [Fact]
     public void Fallbacks_serve_no_transaction_however_long_its_majority_is_missing() => Run(

@@ -43,6 +43,9 @@ internal static class Version7
     /// <summary>Whether the other nodes take part in the latches that order a pipeline.</summary>
     public static bool SharesLatches(int level) => IsReached(level);
 
+    /// <summary>Whether a replica can commit its part of a transaction by its id, without being sent the results.</summary>
+    public static bool CommitsPartsById(int level) => IsReached(level);
+
     /// <summary>Whether a journal's requests can carry the fence of their writer.</summary>
     public static bool FencesWriters(int level) => IsReached(level);
 

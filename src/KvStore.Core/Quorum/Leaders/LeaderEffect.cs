@@ -32,6 +32,9 @@ internal abstract record LeaderEffect
         public bool Reads => Batch.Keys.Any(static key => key.NeedsQuorumRead);
     }
 
+    /// <summary>Start this <see cref="PlainWrite"/>. It must reach the replica before any batch that begins later.</summary>
+    public sealed record StartWrite(BatchCall Call) : LeaderEffect;
+
     /// <summary>Answer this call: it was not run.</summary>
     public sealed record Refuse(BatchCall Call, CommandFailure Failure) : LeaderEffect;
 

@@ -16,7 +16,7 @@ internal sealed class LeaderKey(BucketKey key)
 
     public bool IsInBatch { get; set; }
 
-    /// <summary>The record of the reservation for which its calls wait, the key itself for a plain write, or null.</summary>
+    /// <summary>The record of the reservation for which its calls wait, or null.</summary>
     public BucketKey? HeldBy { get; set; }
 
     public bool IsInUse => IsInBatch || Waiting.Count > 0 || HeldBy is not null;

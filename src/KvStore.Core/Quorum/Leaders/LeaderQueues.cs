@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using System.Runtime.InteropServices;
 using KvStore.Core.Buckets;
 using KvStore.Core.Calls;
@@ -26,9 +27,6 @@ internal sealed class LeaderQueues
     /// <summary>After this time a batch reads the reservation again, because another leader may have ended it.</summary>
     private static readonly TimeSpan HoldFor = TimeSpan.FromMilliseconds(200);
 
-    /// <summary>The time that a plain write gets to reach the replica before the next reservation.</summary>
-    private static readonly TimeSpan HoldForWrite = TimeSpan.FromMilliseconds(2);
-
     private readonly Dictionary<BucketKey, LeaderKey> _keys = [];
     private readonly Queue<LeaderKey> _idle = new();
     private readonly Queue<LeaderKey> _ready = new();
@@ -41,6 +39,9 @@ internal sealed class LeaderQueues
 
     /// <summary>Whether a call may be able to begin.</summary>
     public bool HasReady => _ready.Count > 0;
+
+    /// <summary>Whether a key is in a batch, is reserved, or has calls that wait.</summary>
+    public bool IsInUse(BucketKey key) => _keys.Count > 0 && _keys.TryGetValue(key, out var known) && known.IsInUse;
 
     /// <summary>Queues a call; returns false if other calls are ahead of it.</summary>
     public bool Add(ReadOnlySpan<BucketKey> keys, BucketDefinition bucket, BatchCall call)
@@ -72,6 +73,18 @@ internal sealed class LeaderQueues
 
         if (_holds.Count > 0) effects.Add(new LeaderEffect.StartTimer { After = next - now });
         else if (now < _evictAt) effects.Add(new LeaderEffect.StartTimer { After = _evictAt - now, KeepsRunningTimer = true });
+    }
+
+    /// <summary>Frees the keys that wait for the reservation with this record.</summary>
+    public void EndHold(BucketKey record)
+    {
+        if (!_holds.Remove(record, out var hold)) return;
+        foreach (var key in hold.Keys)
+        {
+            if (key.HeldBy != record) continue;
+            key.HeldBy = null;
+            Release(key);
+        }
     }
 
     /// <summary>Returns the next batch that can begin, or null.</summary>
@@ -113,11 +126,8 @@ internal sealed class LeaderQueues
             Release(known);
         }
 
-        if (isDone && batch.Part is { Stamp: not null } prepared)
+        if (isDone && batch.Part is { Receipt: not null } prepared)
             SetHold(prepared.Record, prepared.Commands!.Keys, now + HoldFor);
-        if (isDone && batch.Calls[^1] is { Function.Role: ReservationRole.AdmitsWrite, Postponement: null } admitting
-            && batch.Keys[admitting.KeyIndexes[0]].Name is var written)
-            SetHold(written, [written], now + HoldForWrite);
         for (var i = batch.Calls.Count - 1; isDone && i >= 0; i--)
         {
             if (batch.Calls[i] is not { Postponement: { } next } call) continue;
@@ -146,7 +156,7 @@ internal sealed class LeaderQueues
         {
             foreach (var waiting in key.Waiting)
             {
-                if (waiting.Keys[0] == key) effects.Add(new LeaderEffect.Refuse(waiting.Call, failure));
+                if (waiting.Keys[0] == key) effects.Add(EndOf(waiting.Call, failure));
             }
 
             key.Waiting.Clear();
@@ -192,11 +202,12 @@ internal sealed class LeaderQueues
 
     private LeaderKey Track(BucketKey key) => _keys.TryGetValue(key, out var known) ? known : _keys[key] = new LeaderKey(key);
 
-    private void SetHold(BucketKey record, IEnumerable<BucketKey> held, TimeSpan until)
+    private void SetHold(BucketKey record, ImmutableArray<BucketKey> held, TimeSpan until)
     {
         EndHold(record);
-        if (!held.Any()) return;
-        LeaderKey[] keys = [Track(record), .. held.Select(Track)];
+        var keys = new LeaderKey[1 + held.Length];
+        keys[0] = Track(record);
+        for (var i = 0; i < held.Length; i++) keys[1 + i] = Track(held[i]);
         foreach (var key in keys)
         {
             key.HeldBy = record;
@@ -215,28 +226,18 @@ internal sealed class LeaderQueues
         _holds[record] = ([.. hold.Keys, key], hold.Until);
     }
 
-    private void EndHold(BucketKey record)
-    {
-        if (!_holds.Remove(record, out var hold)) return;
-        foreach (var key in hold.Keys)
-        {
-            if (key.HeldBy != record) continue;
-            key.HeldBy = null;
-            Release(key);
-        }
-    }
-
     /// <summary>
     /// Returns the next runnable call at a key. Refuses the calls whose start deadline has passed, because their senders may have
-    /// stopped waiting and do not expect them to take effect later.
+    /// stopped waiting and do not expect them to take effect later. Starts the plain writes that come first.
     /// </summary>
     private WaitingCall? NextRunnable(LeaderKey key, TimeSpan now, List<LeaderEffect> effects)
     {
         while (key.Waiting.First?.Value is { } first && first.IsFirst())
         {
             var isLate = first.Call.StartBy <= now;
-            if (!isLate && !MustGiveWay(first)) return first;
-            effects.Add(new LeaderEffect.Refuse(first.Call, isLate ? CommandFailure.TooFewPrimaries : CommandFailure.Contention));
+            var joinsBatch = !isLate && first.Call.Function is not PlainWrite && !MustGiveWay(first);
+            if (joinsBatch) return first;
+            effects.Add(EndOf(first.Call, isLate ? CommandFailure.TooFewPrimaries : CommandFailure.Contention));
             foreach (var left in first.Keys)
             {
                 left.Waiting.RemoveFirst();
@@ -246,6 +247,10 @@ internal sealed class LeaderQueues
         return null;
     }
 
+    /// <summary>A plain write needs nothing of this leader, and its replica checks its term and deadline.</summary>
+    private static LeaderEffect EndOf(BatchCall call, CommandFailure failure) =>
+        call.Function is PlainWrite ? new LeaderEffect.StartWrite(call) : new LeaderEffect.Refuse(call, failure);
+
     /// <summary>Whether a step that may not wait meets another transaction, or would take a key from a waiting call.</summary>
     private static bool MustGiveWay(WaitingCall waiting)
     {
@@ -253,7 +258,7 @@ internal sealed class LeaderQueues
         var isNewcomer = step is { Prepares: true, IsHeldHere: false } && !waiting.IsRequeued;
         foreach (var key in waiting.Keys)
         {
-            if (key.HeldBy is { } holder && holder != step.Record && (isNewcomer || holder != key.Key)) return true;
+            if (key.HeldBy is { } holder && holder != step.Record) return true;
             if (isNewcomer && !key.Waiting.Last!.Value.Overtakes) return true;
         }
         return false;
@@ -276,7 +281,6 @@ internal sealed class LeaderQueues
     {
         _ when next.Function is PartStep => false,
         ReservationRole.Reserves or ReservationRole.Tries => false,
-        ReservationRole.AdmitsWrite => next.Function.Role == ReservationRole.AdmitsWrite,
         _ => true,
     };
 

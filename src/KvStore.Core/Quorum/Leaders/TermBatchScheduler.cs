@@ -20,6 +20,9 @@ internal sealed class TermBatchScheduler
     private int _runningBatches;
     private bool _isClosing;
 
+    /// <inheritdoc cref="TermlessBatchScheduler.DelaysWriteOf"/>
+    public bool DelaysWriteOf(BucketKey key) => !_isClosing && _queues.IsInUse(key);
+
     public void OnCall(
         ReadOnlySpan<BucketKey> keys, BucketDefinition bucket, BatchCall call, in LeaderView view, List<LeaderEffect> effects)
     {
@@ -47,6 +50,13 @@ internal sealed class TermBatchScheduler
         _queues.End(batch, isDone ? confirmedAt + TermlessBatchScheduler.Freshness : TimeSpan.Zero, view.Now);
         if (_isClosing) Close(effects);
         else Advance(_conditions.Mandate, view, effects);
+    }
+
+    /// <inheritdoc cref="TermlessBatchScheduler.OnPartEnded"/>
+    public void OnPartEnded(BucketKey record, in LeaderView view, List<LeaderEffect> effects)
+    {
+        _queues.EndHold(record);
+        OnTick(view, effects);
     }
 
     /// <inheritdoc cref="TermlessBatchScheduler.OnTick"/>

@@ -63,6 +63,9 @@ internal sealed class TermlessBatchScheduler(NodeId self)
     public static Quorum QuorumOf(BucketDefinition bucket, TimeSpan sinceStart) =>
         sinceStart < StartupGracePeriod ? bucket.Quorum.Strict : bucket.Quorum;
 
+    /// <summary>Whether a plain write of a key must be queued, as a <see cref="PlainWrite"/>.</summary>
+    public bool DelaysWriteOf(BucketKey key) => !_isClosing && _queues.IsInUse(key);
+
     /// <summary>Queues a command on distinct keys of this partition.</summary>
     public void OnCall(
         ReadOnlySpan<BucketKey> keys, BucketDefinition bucket, BatchCall call, in LeaderView view, List<LeaderEffect> effects)
@@ -121,6 +124,13 @@ internal sealed class TermlessBatchScheduler(NodeId self)
         }
         if (isOwn) _yielded.Add(by);
         _isLastLeaderUnreachable |= _lastKnownLeader == by;
+        Advance(view, effects);
+    }
+
+    /// <summary>Resumes the calls that wait for a reservation, which has ended without a batch.</summary>
+    public void OnPartEnded(BucketKey record, in LeaderView view, List<LeaderEffect> effects)
+    {
+        _queues.EndHold(record);
         Advance(view, effects);
     }
 

@@ -14,8 +14,6 @@ internal sealed class AwaitStep(bool isWrite) : IKeyFunction
     /// <summary>The leader may be the only one with a part's result, and a read that has waited does not wait again.</summary>
     public bool ReplicatesUnchangedKeys => !isWrite;
 
-    public ReservationRole Role => isWrite ? ReservationRole.AdmitsWrite : ReservationRole.Waits;
-
     public ReadOnlyMemory<byte> Run(ReadOnlySpan<KeyContent> found, Span<KeyContent?> changes, ReplicaTime time) =>
         StepResult.Encode(StepOutcome.Released);
 }

@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using System.Runtime.InteropServices;
 using KvStore.Core.Causality;
 using KvStore.Core.Identity;
 
@@ -32,6 +33,16 @@ internal sealed class HeldParts
 
     public IEnumerable<PreparedPart> Of(RequestId transaction) =>
         _entries.TryGetValue(transaction, out var entries) ? entries.Select(static entry => entry.Part) : [];
+
+    public PreparedPart? Find(RequestId transaction, ulong stamp)
+    {
+        foreach (var entry in CollectionsMarshal.AsSpan(_entries.GetValueOrDefault(transaction)))
+        {
+            if (entry.Part.Stamp == stamp) return entry.Part;
+        }
+
+        return null;
+    }
 
     public ImmutableArray<BucketKey> MarksOf(BucketKey key) =>
         IsEmpty ? [] : ImmutableArray.CreateRange(EntriesOf(key), static entry => entry.Mark);

@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using KvStore.Core.AntiEntropy;
 using KvStore.Core.Calls;
 using KvStore.Core.Causality;
@@ -25,7 +26,7 @@ internal sealed class PartEvaluator(ReplicaState state, ClientWrites writes)
         if (state.Role != ReplicaRole.Primary) return Refusal.NotReady;
         if (step.Finishes) return Finish(batch, step, next, time);
         var (transaction, round) = (step.Step.Transaction, step.Step.Round);
-        step.Stamp = null;
+        step.Receipt = null;
         step.IsLate = step.Prepares
             && (Parts.HasEnded(transaction, round) || (Parts.In(transaction, next[0]) is [var held, ..] && held.Round >= round));
         batch.Run(next, state.Replies, time, state.Reserved);
@@ -39,6 +40,7 @@ internal sealed class PartEvaluator(ReplicaState state, ClientWrites writes)
     {
         var (call, firstCounter) = (batch.Calls[0], state.Incarnation.LastMinted + 1);
         var results = new KeyState[next.Length - 1 - call.GuardCount];
+        var changes = ImmutableArray.CreateBuilder<PartReceipt.Change>(results.Length);
         for (var i = 1; i <= results.Length; i++)
         {
             var (key, result) = (batch.Keys[i], SiblingSet.Empty);
@@ -47,6 +49,7 @@ internal sealed class PartEvaluator(ReplicaState state, ClientWrites writes)
                 : Refusal.None;
             if (refusal != Refusal.None) return refusal;
             results[i - 1] = new KeyState(key.Name, result);
+            if (!result.IsEmpty) changes.Add(new PartReceipt.Change(key.Name, key.Content.Exists, result.Hash));
             // Nobody can serve the result of a large object yet, so whoever stores its change must have its base.
             (key.IsChanged, key.NeedsRepair) = (false, result.Cells.IsLarge);
             key.IsUsedByWrite &= result.IsEmpty;
@@ -57,8 +60,8 @@ internal sealed class PartEvaluator(ReplicaState state, ClientWrites writes)
         if (!state.Incarnation.TryMint(out var dot)) return Refusal.NotReady;
         next[0] = new SiblingSet(VersionVector.Of(dot), Sibling.OfValue(dot, value));
         batch.Keys[0].IsChanged = true;
-        step.Stamp = PreparedPart.StampOf(dot);
-        call.Answer = StepResult.EncodePrepared(step.Stamp.Value, step.Reply);
+        step.Receipt = new PartReceipt(PreparedPart.StampOf(dot), changes.DrainToImmutable());
+        call.Answer = StepResult.EncodePrepared(step.Receipt.Stamp, step.Reply);
         batch.OnMinted(next);
         return Refusal.None;
     }

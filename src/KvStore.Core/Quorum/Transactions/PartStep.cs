@@ -39,8 +39,8 @@ internal sealed class PartStep(TransactionStep step, ImmutableArray<BucketKey> k
     /// <summary>The reply of the commands, if the last run has a result to reserve; otherwise empty.</summary>
     public ReadOnlyMemory<byte> Reply { get; private set; }
 
-    /// <summary>The stamp of the part that the last run has prepared, or null.</summary>
-    public ulong? Stamp { get; set; }
+    /// <summary>The part that the last run has prepared, or null.</summary>
+    public PartReceipt? Receipt { get; set; }
 
     public ImmutableArray<BucketKey> MissingKeys { get; set; } = [];
 

@@ -12,9 +12,6 @@ internal enum ReservationRole
     /// <summary>Like <see cref="Reserves"/>, but it overtakes the waiting calls, and fails instead of waiting.</summary>
     Tries = 2,
 
-    /// <summary>It waits on behalf of a plain write. Later calls are held briefly, so that the write precedes them.</summary>
-    AdmitsWrite = 3,
-
     /// <summary>It helps to end a reservation, so it overtakes the waiting calls and waits for no reservation.</summary>
-    Settles = 4,
+    Settles = 3,
 }

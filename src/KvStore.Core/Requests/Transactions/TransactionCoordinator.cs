@@ -309,8 +309,8 @@ internal sealed class TransactionCoordinator(
     }
 
     /// <summary>
-    /// The outcome waits for the parts, so that a listing sees the changes and another attempt finds the keys free. It does not
-    /// depend on them: a part that misses the decision stays reserved until recovery brings it.
+    /// A commit is reported at once, because every request on a reserved key waits for its part. A conflict is reported after the
+    /// parts, so that another attempt finds the keys free. A part that misses the decision stays reserved until its recovery.
     /// </summary>
     private void Finish(TransactionDecision decision, TransactionOutcome outcome, TimeSpan now, List<StepRequest> requests)
     {
@@ -331,7 +331,7 @@ internal sealed class TransactionCoordinator(
 
         // A partition may have failed the transaction by being unavailable. Its release would delay the error by another timeout.
         var isFinalFailure = outcome is TransactionOutcome.NotDone { Reason: not CommandFailure.Contention };
-        if (_inFlight == 0 || isFinalFailure) Outcome = outcome;
+        if (_inFlight == 0 || isFinalFailure || outcome is TransactionOutcome.Done) Outcome = outcome;
     }
 
     private bool IsInSecondBucket(BucketKey key) => key.Bucket == SecondBucket?.Name;

@@ -6,10 +6,10 @@ namespace KvStore.Core.Transactions;
 /// <summary>The request of a <see cref="TransactionStep"/>. The numbers are sent between nodes, and never reused.</summary>
 internal enum StepKind : byte
 {
-    /// <summary>Does nothing, once the key is not reserved.</summary>
+    /// <summary>Replicates the key for a plain read, once it is not reserved.</summary>
     AwaitRead = 7,
 
-    /// <summary>Like <see cref="AwaitRead"/>, and leaves time for a plain write before the next reservation.</summary>
+    /// <summary>Does nothing, once the key is not reserved. A plain write follows.</summary>
     AwaitWrite = 8,
 
     /// <summary>Waits for a part's keys, runs it, and stores its result in a reservation on a majority.</summary>

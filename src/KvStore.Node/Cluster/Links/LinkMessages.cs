@@ -138,6 +138,9 @@ internal sealed class LinkMessages(
             case BatchProtocol.StoreKeys stores:
                 DeliverStores(stores, item.Due - now, replyTo ?? (IActorRef)ActorRefs.Nobody, item.Decoded as EntrySummary);
                 return;
+            case BatchProtocol.CommitParts commits:
+                DeliverEntries(commits, ActorRefs.Nobody, summary: null);
+                return;
             case LeaderProtocol.RoutedRequest routed:
                 routed.StartBy = item.Due - routed.ExtraTimeToFinish;
                 break;

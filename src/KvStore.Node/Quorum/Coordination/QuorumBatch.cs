@@ -40,6 +40,9 @@ internal sealed class QuorumBatch : WriteDriver
     /// <summary>The charges that last until every primary has the change, so that the slowest gathers no backlog.</summary>
     private List<LeaderTicket>? _charges;
 
+    /// <summary>The part that the batch has prepared, once a quorum has it; otherwise null.</summary>
+    private PartReceipt? _receipt;
+
     /// <summary>The notification of the leader, while it waits for the local replica.</summary>
     private Ended? _ended;
     private TimeSpan? _confirmedAt;
@@ -86,6 +89,7 @@ internal sealed class QuorumBatch : WriteDriver
         _read?.Stop();
         _memory?.Release();
         _charges?.ForEach(static charge => charge.Release());
+        if (IsOnAllPrimaries) _receipt?.Holders = PreferenceList;
         base.OnEnded();
         // After a failure the callers time out, and the leader continues with the next batch.
         if (!_hasReplied) _ended = _batch.HandToLeader(isDone: false, confirmedAt: null);
@@ -293,6 +297,7 @@ internal sealed class QuorumBatch : WriteDriver
         if (_hasReplied) return;
         var batch = _batch.Owned;
         batch.OnAcknowledged();
+        _receipt = batch.Part?.Receipt;
         for (var i = 0; i < batch.Calls.Count; i++)
         {
             if (batch.Calls[i] is not LeaderCall { Postponement: null } call) continue;

@@ -59,6 +59,9 @@ internal abstract class WriteDriver(PreferenceList preferenceList, Quorum quorum
     /// <summary>Whether another primary has stored the proposed write.</summary>
     protected bool IsAccepted { get; private set; }
 
+    /// <summary>Whether the write has finished while it was counted, which needs every primary's acknowledgment.</summary>
+    protected bool IsOnAllPrimaries { get; private set; }
+
     /// <summary>Whether the local replica holds the write back until another primary accepts it.</summary>
     protected bool IsProposed => _minted is { Proposal: not null } && !IsAccepted;
 
@@ -169,7 +172,8 @@ internal abstract class WriteDriver(PreferenceList preferenceList, Quorum quorum
         if ((steps & WriteSteps.Accept) != 0) SendVerdict(ProposalVerdict.Accepted);
         if ((steps & WriteSteps.Reply) != 0)
             Conclude(new PutOutcome(RequestResult.Done, PutReason.None, Refusal.None, _count.Tally, _minted.Dot, _minted.Set));
-        IsFinished = (steps & WriteSteps.Finish) != 0;
+        IsOnAllPrimaries = (steps & WriteSteps.Finish) != 0;
+        IsFinished = IsOnAllPrimaries;
         return steps != WriteSteps.HandOver;
     }
 

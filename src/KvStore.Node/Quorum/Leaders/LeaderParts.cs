@@ -1,16 +1,21 @@
 using System.Collections.Immutable;
 using System.Runtime.CompilerServices;
 using KvStore.Commands;
+using KvStore.Core.Buckets;
 using KvStore.Core.Identity;
+using KvStore.Core.RollingUpgrade;
 using KvStore.Core.Transactions;
+using KvStore.Node.Calls;
+using KvStore.Wire;
 
 namespace KvStore.Node.Leaders;
 
 /// <summary>
-/// What a leader remembers of the parts that it has prepared: their keys, which spare it a read when they end, and the effects to
-/// announce if they commit. Atomicity does not depend on it. Owned by one <see cref="PartitionLeader"/>; not thread-safe.
+/// What a leader remembers of the parts that it has prepared: their keys and holders, which spare it work when they end, and the
+/// effects to announce if they commit. Atomicity does not depend on it. Owned by one <see cref="PartitionLeader"/>; not
+/// thread-safe.
 /// </summary>
-internal sealed class LeaderParts
+internal sealed class LeaderParts(RequestContext context, ILeaderOutput output)
 {
     /// <summary>Another leader has probably ended a part of this age.</summary>
     private static readonly TimeSpan Lifetime = TimeSpan.FromMinutes(1);
@@ -20,34 +25,57 @@ internal sealed class LeaderParts
 
     public bool Holds(RequestId transaction) => _entries.ContainsKey(transaction);
 
+    /// <summary>
+    /// Commits a part that every primary has stored, by telling each to apply its own record. That needs no quorum and no hint: a
+    /// primary that misses the message still holds the part, and asks for the decision. Returns false if a batch must end it.
+    /// </summary>
+    public bool TryCommitById(TransactionStep step, BucketDefinition bucket)
+    {
+        if (CommittedBy(step) is not { Receipt: { Holders: { } holders } receipt } entry) return false;
+
+        // A newer ring may have further primaries, which lack the record, or may have emptied the bucket.
+        var ring = context.Ring;
+        var isSameRing = ring.PreferenceList(holders.Partition, holders.N).Epoch == holders.Epoch;
+        if (!isSameRing || !Version7.CommitsPartsById(ring.Level)) return false;
+
+        _entries.Remove(step.Transaction);
+        output.AddCommit(holders, new BatchProtocol.PartCommit(holders.Partition, step.Transaction, receipt.Stamp));
+        foreach (var (key, exists, hash) in receipt.Changes)
+            context.Announcements.OnAcknowledged(key, exists, hash, author: RequestId.None);
+        if (Interlocked.Exchange(ref entry.Effects.Value, null) is { } effects) context.OnAcknowledged(bucket.Name, effects);
+        return true;
+    }
+
     /// <summary>Returns the call that ends a part.</summary>
     public PartStep Finish(TransactionStep step, BucketKey routedBy, bool isRepeat) =>
         _entries.TryGetValue(step.Transaction, out var entry)
             ? new PartStep(step, entry.Keys, commands: null)
             {
                 IsHeldHere = !isRepeat && !step.IsRecovery
-                    && (step.Decision.Kind != DecisionKind.Committed || step.Decision.Commits(entry.Stamp)),
+                    && (step.Decision.Kind != DecisionKind.Committed || step.Decision.Commits(entry.Receipt.Stamp)),
             }
             : new PartStep(step, [routedBy], commands: null);
 
     /// <summary>Returns the effects of the part that a step commits. Repeated steps share the box.</summary>
-    public StrongBox<CommandEffects?>? EffectsOf(TransactionStep step) =>
-        _entries.TryGetValue(step.Transaction, out var entry) && step.Decision.Commits(entry.Stamp) ? entry.Effects : null;
+    public StrongBox<CommandEffects?>? EffectsOf(TransactionStep step) => CommittedBy(step)?.Effects;
 
     /// <summary>Records a step that a majority has acknowledged.</summary>
     public void OnDone(PartStep done, TimeSpan now)
     {
         var step = done.Step;
-        if (done is { Stamp: { } stamp, Commands: CommandFunction commands })
+        if (done is { Receipt: { } receipt, Commands: CommandFunction commands })
         {
             Sweep(now);
             _entries[step.Transaction] =
-                new Entry(step.Round, stamp, commands.KeysToFinish, new(commands.Effects), now + Lifetime);
+                new Entry(step.Round, receipt, commands.KeysToFinish, new(commands.Effects), now + Lifetime);
         }
 
         if (done.Finishes && _entries.TryGetValue(step.Transaction, out var entry) && entry.Round <= step.Round)
             _entries.Remove(step.Transaction);
     }
+
+    private Entry? CommittedBy(TransactionStep step) =>
+        _entries.TryGetValue(step.Transaction, out var entry) && step.Decision.Commits(entry.Receipt.Stamp) ? entry : null;
 
     private void Sweep(TimeSpan now)
     {
@@ -60,5 +88,5 @@ internal sealed class LeaderParts
     }
 
     private sealed record Entry(
-        int Round, ulong Stamp, ImmutableArray<BucketKey> Keys, StrongBox<CommandEffects?> Effects, TimeSpan Until);
+        int Round, PartReceipt Receipt, ImmutableArray<BucketKey> Keys, StrongBox<CommandEffects?> Effects, TimeSpan Until);
 }

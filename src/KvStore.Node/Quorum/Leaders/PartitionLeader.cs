@@ -27,13 +27,13 @@ namespace KvStore.Node.Leaders;
 /// </summary>
 internal sealed class PartitionLeader : IHostedPart
 {
-    private readonly Action<QuorumBatch> _start;
+    private readonly ILeaderOutput _output;
     private readonly RequestContext _context;
     private readonly PartitionId _partition;
     private readonly PartitionTimers _timers;
     private readonly TermlessBatchScheduler _termless;
     private readonly TermBatchScheduler _inTerm = new();
-    private readonly LeaderParts _parts = new();
+    private readonly LeaderParts _parts;
     private readonly List<LeaderEffect> _effects = [];
     private readonly Dictionary<(NodeId By, NodeId For), IActorRef> _requesters = [];
     private readonly Func<NodeId, bool> _isReachable;
@@ -46,15 +46,16 @@ internal sealed class PartitionLeader : IHostedPart
     /// <summary>The slots of its commands.</summary>
     private int _slots;
 
-    public PartitionLeader(RequestContext context, PartitionSlot<PartitionLeader> slot, Action<QuorumBatch> start)
+    public PartitionLeader(RequestContext context, PartitionSlot<PartitionLeader> slot, ILeaderOutput output)
     {
         _context = context;
         _partition = slot.Partition;
         _timers = slot.Timers;
-        _start = start;
+        _output = output;
         Self = slot.Address;
         _isReachable = context.IsRoutable;
         _clock = () => context.Alarms.Now;
+        _parts = new LeaderParts(context, output);
         _termless = new TermlessBatchScheduler(context.Self);
     }
 
@@ -80,12 +81,23 @@ internal sealed class PartitionLeader : IHostedPart
         return true;
     }
 
+    /// <summary>Whether a plain write must wait in its key's queue. Without a free slot, it waits at the replica.</summary>
+    public bool DelaysWrite(in QuorumWrite.Write write)
+    {
+        var key = write.Put.Key;
+        var isInUse = write.Mandate is null ? _termless.DelaysWriteOf(key) : _inTerm.DelaysWriteOf(key);
+        return isInUse && !_context.LeaderGate.Slots.IsFull;
+    }
+
     public void Handle(object message, Requester from)
     {
         switch (message)
         {
             case QuorumBatch.Ended m:
                 OnBatchEnded(m.Take(), m.IsDone, m.ConfirmedAt);
+                break;
+            case QueuedWrite m:
+                OnWrite(m);
                 break;
             case ReplicaProtocol.LeadershipRequest m:
                 _requesters[(m.From, m.For)] = from.ReplyTo;
@@ -140,6 +152,15 @@ internal sealed class PartitionLeader : IHostedPart
         }
     }
 
+    private void OnWrite(QueuedWrite queued)
+    {
+        _context.LeaderGate.Slots.Take();
+        _slots++;
+        var write = queued.Write;
+        if (write.Mandate is null) _termless.OnCall([write.Put.Key], write.Bucket, queued, View(), _effects);
+        else _inTerm.OnCall([write.Put.Key], write.Bucket, queued, View(), _effects);
+    }
+
     private void OnRestore(in LeaderRun run, RestoreBatch batch)
     {
         var request = run.Request;
@@ -170,13 +191,28 @@ internal sealed class PartitionLeader : IHostedPart
     private bool TryCallPart(in LeaderRun run, TransactionStep step)
     {
         var isRepeat = run.Request.IsRepeat || run.EarlierAttempts is not null;
-        if (step.Kind == StepKind.Finish) Call(run, _parts.Finish(step, run.Request.Key, isRepeat));
+        if (step.Kind == StepKind.Finish) Finish(run, step, isRepeat);
         else if (step.BucketEpoch != run.Bucket.CreatedAt) Reply(run, StepOutcome.Aborted);
         // The earlier attempt may be on a minority, and its keys may have changed since.
         else if (isRepeat && step.Kind != StepKind.Read) Reply(run, StepOutcome.ReplyLost);
         else if (PartOf(run, step) is not { } commands) return false;
         else Call(run, new PartStep(step, commands.Keys, commands) { IsHeldHere = _parts.Holds(step.Transaction) });
         return true;
+    }
+
+    private void Finish(in LeaderRun run, TransactionStep step, bool isRepeat)
+    {
+        var isCommitted = _parts.TryCommitById(step, run.Bucket);
+        if (!isCommitted)
+        {
+            Call(run, _parts.Finish(step, run.Request.Key, isRepeat));
+            return;
+        }
+
+        Reply(run, StepOutcome.Released);
+        var record = PartKeys.RecordOf(step.Transaction);
+        if (run.Mandate is null) _termless.OnPartEnded(record, View(), _effects);
+        else _inTerm.OnPartEnded(record, View(), _effects);
     }
 
     /// <summary>Returns null if the commands are invalid.</summary>
@@ -320,7 +356,8 @@ internal sealed class PartitionLeader : IHostedPart
         if (!needsTerm && _ring!.Buckets.Find(commandBatch.Bucket.Name)?.CreatedAt == commandBatch.Bucket.CreatedAt)
         {
             var preferenceList = _ring.PreferenceList(_partition, commandBatch.Bucket.Quorum.N);
-            _start(new QuorumBatch(preferenceList, commandBatch, reads, QuorumOf(commandBatch, preferenceList), Self));
+            var quorum = QuorumOf(commandBatch, preferenceList);
+            _output.AddCommands(new QuorumBatch(preferenceList, commandBatch, reads, quorum, Self));
             return;
         }
         foreach (var call in commandBatch.Calls) ((LeaderCall)call).Tell(RequestResult.NotDone, CommandFailure.StaleRing);
@@ -351,6 +388,10 @@ internal sealed class PartitionLeader : IHostedPart
         {
             case LeaderEffect.Begin begin:
                 Begin(begin.Batch, begin.Reads);
+                break;
+            case LeaderEffect.StartWrite write:
+                ReleaseSlots(1);
+                ((QueuedWrite)write.Call).Start(_output, Now);
                 break;
             case LeaderEffect.Refuse refuse:
                 ReleaseSlots(1);

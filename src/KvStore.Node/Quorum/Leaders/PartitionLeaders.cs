@@ -1,6 +1,8 @@
 using Akka.Actor;
 using Akka.Event;
+using KvStore.Core.Coordination;
 using KvStore.Core.Identity;
+using KvStore.Core.Placement;
 using KvStore.Node.Actors;
 using KvStore.Node.Calls;
 using KvStore.Node.Coordination;
@@ -23,14 +25,14 @@ internal sealed class PartitionLeaders
     /// <param name="context">The coordinator's context.</param>
     /// <param name="coordinator">The owner, which passes each <see cref="HostedMessage"/> to <see cref="OnMessage"/>.</param>
     /// <param name="log">The owner's log.</param>
-    /// <param name="start">Adds a batch of commands to the writes of the present pass.</param>
-    public PartitionLeaders(RequestContext context, IActorRef coordinator, ILoggingAdapter log, Action<QuorumBatch> start)
+    /// <param name="output">Receives what the leaders start.</param>
+    public PartitionLeaders(RequestContext context, IActorRef coordinator, ILoggingAdapter log, ILeaderOutput output)
     {
         _context = context;
         _log = log;
         _host = new PartitionHost<PartitionLeader>(coordinator, context.Alarms.Scheduler)
         {
-            Start = (slot, _) => new PartitionLeader(context, slot, start),
+            Start = (slot, _) => new PartitionLeader(context, slot, output),
             OnFailure = OnFailure,
         };
     }
@@ -42,6 +44,15 @@ internal sealed class PartitionLeaders
 
         // A leader that has failed may have started the command, which must then not be reported as refused.
         return isQueued ?? true;
+    }
+
+    /// <summary>Queues a plain write if its key is in use. Returns false if the write may start now.</summary>
+    public bool TryQueue(PreferenceList list, Quorum quorum, in QuorumWrite.Write write, TimeSpan now)
+    {
+        if (_host.Find(list.Partition) is not { } slot || !slot.Part.DelaysWrite(write)) return false;
+        var queued = new QueuedWrite(list, quorum, write, now + write.Put.Budget) { Mandate = write.Mandate };
+        Deliver(slot, queued, Requester.None, now);
+        return true;
     }
 
     public void OnAsked(ReplicaProtocol.LeadershipRequest ask, IActorRef sender) =>

@@ -117,6 +117,14 @@ internal sealed class ReplicaRequests(ReplicaContext context, ReplicaComponents 
         session.Perform();
     }
 
+    /// <summary>A replica that is not open keeps the part, and later asks for its decision.</summary>
+    public void OnPartCommitted(BatchProtocol.PartCommit m)
+    {
+        if (!parts.Lifecycle.IsOpen) return;
+        parts.Reservations.OnCommitted(m.Transaction, m.Stamp);
+        session.Perform();
+    }
+
     /// <summary>Also runs while the replica closes or deletes buckets, because both wait for the proposals to end.</summary>
     public void OnVerdict(Verdict m)
     {

@@ -53,6 +53,12 @@ internal sealed class ReplicaReservations(IUpkeepRequests host, ReplicaContext c
         End(held.Find(part => decided.Decision.Commits(part.Stamp)) ?? held[0], decided.Decision);
     }
 
+    public void OnCommitted(RequestId transaction, ulong stamp)
+    {
+        var mayEnd = host.Replica.Role == ReplicaRole.Primary;
+        if (mayEnd && Parts.Find(transaction, stamp) is { } part && IsValid(part)) End(part, TransactionDecision.Commit([stamp]));
+    }
+
     private bool IsValid(PreparedPart part) => part.IsValidIn(context.Ring.Buckets.Find(part.Bucket));
 
     private void End(PreparedPart part, TransactionDecision decision) => host.Replica.OnMergeMultiKey(

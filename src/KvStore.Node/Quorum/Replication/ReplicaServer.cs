@@ -62,6 +62,7 @@ internal sealed class ReplicaServer : IHostedPart
             case MintReplica m: Requests.OnMint(m, from); break;
             case Verdict m: Requests.OnVerdict(m); break;
             case RunBatch m: Requests.OnBatch(m, from); break;
+            case BatchProtocol.PartCommit m: Requests.OnPartCommitted(m); break;
             case StorageProtocol.Logged m when m.WriterId == WriterId: OnLogged(m.Tag); break;
             case ReplicaProtocol.ReadReplica m: Requests.OnRead(m, from); break;
             case StorageProtocol.Loaded m when m.WriterId == WriterId: OnLoaded(m); break;

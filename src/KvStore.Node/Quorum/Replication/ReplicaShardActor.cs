@@ -108,6 +108,7 @@ internal sealed class ReplicaShardActor : UntypedActor
             case Verdict verdict: Deliver(verdict.Partition, verdict, Requester.None); break;
             case BatchProtocol.ReadKeys reads: OnReads(reads, sender); break;
             case BatchProtocol.StoreKeys stores: OnStores(stores.Entries, sender); break;
+            case BatchProtocol.CommitParts commits: OnPartsCommitted(commits.Entries); break;
             case CommitGroup.AllCommitted committed: OnCommitted(committed.Members); break;
             case CommitGroup.AllLogged logged: OnLogged(logged.Members); break;
             case CommitGroup.Insert insert: insert.Run(); break;
@@ -170,6 +171,14 @@ internal sealed class ReplicaShardActor : UntypedActor
         {
             var store = stores[i];
             if (IsOwn(store.Partition)) Admit(store.Partition, store.Epoch, store, new Requester(replyTo, i));
+        }
+    }
+
+    private void OnPartsCommitted(BatchProtocol.PartCommit[] commits)
+    {
+        foreach (var commit in commits)
+        {
+            if (IsOwn(commit.Partition) && _host.Find(commit.Partition) is { } slot) _host.Deliver(slot, commit, Requester.None);
         }
     }
 

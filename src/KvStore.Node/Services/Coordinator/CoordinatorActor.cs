@@ -48,8 +48,8 @@ internal sealed class CoordinatorActor : UntypedActor
         _context = context;
         _shard = new CoordinatorShard(context, capacity, all, number, Self);
         _aggregates = new Aggregates(Context, context.Alarms, _shard.Outbox);
-        _batches = new OpenBatches(context, capacity, _aggregates, _shard.Views);
-        _leaders = new PartitionLeaders(context, Self, Context.GetLogger(), _batches.AddCommands);
+        _batches = new OpenBatches(context, capacity, _aggregates, _shard.Views, _shard.Outbox);
+        _leaders = new PartitionLeaders(context, Self, Context.GetLogger(), _batches);
         _pacer = new CommandPacer(context, Self, released => _routing!.Route(released));
         _buckets = new BucketRequests(context, capacity, children);
         _runner = new RequestRunner(_shard, _batches, _leaders, _pacer);

@@ -1,9 +1,12 @@
 using Akka.Actor;
 using KvStore.Core.Coordination;
 using KvStore.Core.Placement;
+using KvStore.Node.Actors;
 using KvStore.Node.Calls;
 using KvStore.Node.Coordination;
+using KvStore.Node.Leaders;
 using KvStore.Node.Routing;
+using KvStore.Node.Transactions;
 using KvStore.Wire;
 
 namespace KvStore.Node.Coordinator;
@@ -12,12 +15,15 @@ namespace KvStore.Node.Coordinator;
 /// Collects the reads, writes and commands that a coordinator begins during one loop iteration, and starts them as batches. Each
 /// plain read or write takes a request slot here. Owned by the coordinator actor.
 /// </summary>
-internal sealed class OpenBatches(RequestContext context, RequestCapacity slots, Aggregates aggregates, PartitionViews views)
+internal sealed class OpenBatches(
+    RequestContext context, RequestCapacity slots, Aggregates aggregates, PartitionViews views, MessageBatcher outbox)
+    : ILeaderOutput
 {
+    private readonly PartCommits _commits = new(context, outbox);
     private QuorumReadBatch? _reads;
     private QuorumWriteBatch? _writes;
 
-    public bool IsEmpty => _reads is null && _writes is null;
+    public bool IsEmpty => _reads is null && _writes is null && _commits.IsEmpty;
 
     /// <summary>The number of reads in the present message, for which a new batch makes room.</summary>
     public int ExpectedReads { get; set; }
@@ -30,6 +36,8 @@ internal sealed class OpenBatches(RequestContext context, RequestCapacity slots,
         var read = new ClientRead(context, preferenceList, quorum, get, client, views.Now) { HasWaited = hasWaited };
         aggregates.Start(new QuorumRead(read, slots));
     }
+
+    public void AddCommit(PreferenceList preferenceList, BatchProtocol.PartCommit commit) => _commits.Add(preferenceList, commit);
 
     public void AddWrite(PreferenceList preferenceList, Quorum quorum, in QuorumWrite.Write write)
     {
@@ -57,6 +65,14 @@ internal sealed class OpenBatches(RequestContext context, RequestCapacity slots,
         _writes?.OnEnded();
     }
 
+    /// <summary>A read or a write that overtook the commit of a part would find its key still reserved.</summary>
+    private void SendCommits()
+    {
+        if (_commits.IsEmpty) return;
+        _commits.Flush();
+        outbox.Flush();
+    }
+
     /// <summary>Returns null if the local replica must be created first.</summary>
     private QuorumReadBatch? ReadsFor(PreferenceList list)
     {
@@ -67,6 +83,7 @@ internal sealed class OpenBatches(RequestContext context, RequestCapacity slots,
 
     private void StartReads()
     {
+        SendCommits();
         if (_reads is { Count: > 0 })
         {
             context.Requests.OnStarted("get", _reads.Count);
@@ -77,6 +94,7 @@ internal sealed class OpenBatches(RequestContext context, RequestCapacity slots,
 
     private void StartWrites()
     {
+        SendCommits();
         if (_writes is not null) aggregates.Start(_writes);
         _writes = null;
     }

@@ -129,7 +129,9 @@ internal sealed class RequestRunner(CoordinatorShard shard, OpenBatches batches,
             envelope.Refuse(BadRequestCodec.Temporary(MajorityRule.Refusal(target.Bucket)));
             return;
         }
-        batches.AddWrite(list, needsMajority ? MajorityRule.ForWrite(target.Quorum) : target.Quorum, write);
+        var quorum = needsMajority ? MajorityRule.ForWrite(target.Quorum) : target.Quorum;
+        var isQueued = leaders.TryQueue(list, quorum, write, shard.Now);
+        if (!isQueued) batches.AddWrite(list, quorum, write);
     }
 
     private void RunCommand(in RequestEnvelope envelope, in RequestTarget target)
