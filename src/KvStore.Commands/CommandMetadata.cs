@@ -14,6 +14,12 @@ internal record CommandMetadata(string Name, int Arity, KeyPositions Keys, Comma
     /// <summary>Finds the keys if their positions depend on other arguments; otherwise null.</summary>
     public FindKeys? MovableKeys { get; init; }
 
+    /// <summary>
+    /// For a command with <see cref="CommandFlags.UsesColocatedKeys"/>, whether these arguments rule out undeclared keys; null if
+    /// none do.
+    /// </summary>
+    public Func<IReadOnlyList<ReadOnlyMemory<byte>>, bool>? UsesOnlyDeclaredKeys { get; init; }
+
     /// <summary>The compatibility in sibling and last-writer-wins buckets. By default, a write is eventual.</summary>
     public RedisCompatibility InEventual { get; init; } =
         (Flags & (CommandFlags.Stores | CommandFlags.Removes)) != 0 ? RedisCompatibility.Eventual : RedisCompatibility.Exact;
@@ -37,6 +43,9 @@ internal record CommandMetadata(string Name, int Arity, KeyPositions Keys, Comma
 
     /// <summary>Returns whether the command accepts this number of arguments, including its name.</summary>
     public bool Takes(int count) => Arity >= 0 ? count == Arity : count >= -Arity;
+
+    public bool MayUseUndeclaredKeys(IReadOnlyList<ReadOnlyMemory<byte>> arguments) =>
+        Has(CommandFlags.UsesColocatedKeys) && UsesOnlyDeclaredKeys?.Invoke(arguments) != true;
 
     /// <summary>Returns the keys as a range within a list. For most commands, that list is the arguments themselves.</summary>
     public (KeyPositions Range, IReadOnlyList<ReadOnlyMemory<byte>> Among) LocateKeys(

@@ -19,10 +19,13 @@ internal static class AnyTypeCommands
     [
         Generic.OnObjects("SORT", -2, KeyPositions.One, Stores | Many | UsesColocatedKeys | Available,
             "Sorts a list, set or sorted set. [BY] [GET] [LIMIT] [DESC] [ALPHA] [STORE]",
-            arguments => Sort.Parse(arguments, mayStore: true), Sort.KeysOf)
-            with { MajorityOptions = new("STORE", arguments => Sort.KeysOf(arguments.All).Count > 1) },
+            arguments => Sort.Parse(arguments, mayStore: true), Sort.KeysOf) with
+        {
+            MajorityOptions = new("STORE", arguments => Sort.KeysOf(arguments.All).Count > 1),
+            UsesOnlyDeclaredKeys = Sort.HasNoWildcard,
+        },
         Generic.OnObjects("SORT_RO", -2, KeyPositions.One, Reads | Many | UsesColocatedKeys, "Like SORT, without STORE.",
-            arguments => Sort.Parse(arguments, mayStore: false)),
+            arguments => Sort.Parse(arguments, mayStore: false)) with { UsesOnlyDeclaredKeys = Sort.HasNoWildcard },
         Generic.OnKey("DUMP", 2, Reads | Many | NeedsMembers, "Serializes the value in Redis's format, for RESTORE.",
             _ => (current, at) => Decision.Only(current.Exists ? new Reply.Bytes(Payload.Write(current, at)) : Reply.None))
             with { Tips = CommandTips.Varies },

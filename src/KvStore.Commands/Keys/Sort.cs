@@ -56,6 +56,10 @@ internal sealed record Sort(ReadOnlyMemory<byte> Key)
         return target == 0 ? [arguments[0]] : [arguments[0], arguments[target]];
     }
 
+    /// <summary>A pattern selects keys only if it has a <c>*</c>.</summary>
+    public static bool HasNoWildcard(IReadOnlyList<ReadOnlyMemory<byte>> arguments) =>
+        !arguments.Skip(1).Any(static argument => argument.Span.Contains((byte)'*'));
+
     private Reply Run(ObjectDrafts drafts)
     {
         var source = drafts.Open(

@@ -34,12 +34,6 @@ internal sealed class CommandOrigin
     /// </summary>
     public bool WantsLatches { get; set; }
 
-    /// <summary>The hashes of its scripts, if the connection wants to learn whether they keep to their tag.</summary>
-    public ulong[]? Scripts { get; set; }
-
-    /// <summary>Whether it has needed copies of its keys; null if it has not run.</summary>
-    public bool? UsesCopies { get; set; }
-
     /// <summary>The number of partitions across which it has run; at most 1 if one leader has run it.</summary>
     public int Partitions { get; set; }
 }

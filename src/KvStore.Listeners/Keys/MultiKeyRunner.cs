@@ -73,7 +73,6 @@ internal sealed class MultiKeyRunner(KeyValueGateway gateway, Func<Ring> ring, K
             // Also on the cluster port, where the script gets an error that it may catch, and keeps its other changes.
             if (outcome.TryGet(out var reply, out problem) && reply is Reply.Error { Code: UndeclaredKeys.ElsewhereCode })
                 return await RunOnCopies(bucket, command, invocation, origin, cancelled);
-            if (problem is null) origin?.UsesCopies = false;
             if (problem is not { Code: CrossSlot }) return outcome;
         }
 
@@ -135,9 +134,8 @@ internal sealed class MultiKeyRunner(KeyValueGateway gateway, Func<Ring> ring, K
     private Task<Outcome<Reply>> RunOnCopies(
         BucketDefinition bucket, ParsedCommand command, Invocation invocation, CommandOrigin? origin, CancellationToken cancelled)
     {
-        origin?.UsesCopies = true;
-        return CopyLanes.Run(
-            new LaneCall(bucket, command, invocation, origin, cancelled) { ArrivedAt = gateway.Time.GetTimestamp() });
+        var call = new LaneCall(bucket, command, invocation, origin, cancelled) { ArrivedAt = gateway.Time.GetTimestamp() };
+        return CopyLanes.Run(call);
     }
 
     /// <summary>A command that uses no key has no leader, and runs on this node.</summary>

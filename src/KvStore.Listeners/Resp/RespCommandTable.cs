@@ -1,10 +1,10 @@
 using System.Globalization;
 using System.Text;
 using KvStore.Commands;
+using KvStore.Core.Buckets;
 using KvStore.Core.Identity;
 using KvStore.Listeners.Resp.Accounts;
 using KvStore.Listeners.Resp.Commands;
-using KvStore.Listeners.Resp.Ordering;
 
 namespace KvStore.Listeners.Resp;
 
@@ -21,10 +21,8 @@ internal sealed class RespCommandTable(IEnumerable<RespCommandInfo> commands, Co
     /// <summary>All commands, ordered by name.</summary>
     public IEnumerable<RespCommandInfo> All => _commands.Values.OrderBy(command => command.Name, StringComparer.Ordinal);
 
-    /// <summary>Tests whether a bucket has the placement "together".</summary>
-    public Func<BucketName, bool> ColocatesAllKeys { get; init; } = static _ => false;
-
-    public ScriptHabits Scripts { get; } = new();
+    /// <summary>Returns a bucket's placement, or null if the bucket does not exist.</summary>
+    public Func<BucketName, KeyPlacement?> PlacementOf { get; init; } = static _ => null;
 
     public RespCommandInfo? Find(string name) => _commands.GetValueOrDefault(name);
 

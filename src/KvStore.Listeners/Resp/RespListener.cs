@@ -1,4 +1,3 @@
-using KvStore.Core.Buckets;
 using KvStore.Listeners.Keys;
 using KvStore.Listeners.Resp.Accounts;
 using KvStore.Listeners.Resp.Blocking;
@@ -51,7 +50,7 @@ internal sealed class RespListener
         var guard = new CommandGuard(accounts);
         Commands = new RespCommandTable(all.Select(failover.Extend).Select(guard.Extend), guard)
         {
-            ColocatesAllKeys = bucket => spaces.Ring.Buckets.Find(bucket)?.Placement == KeyPlacement.Together,
+            PlacementOf = bucket => spaces.Ring.Buckets.Find(bucket)?.Placement,
         };
     }
 

@@ -1,7 +1,6 @@
 using System.Buffers;
 using System.IO.Pipelines;
 using KvStore.Commands;
-using KvStore.Listeners.Keys;
 using KvStore.Listeners.Resp.Commands;
 using KvStore.Listeners.Resp.Ordering;
 using KvStore.Listeners.Resp.Pushes;
@@ -226,7 +225,8 @@ internal sealed class RespPipeline(
     /// <summary>Replaces a command's reservation with the size of its reply, and logs it if it was slow.</summary>
     internal void Charge(PipelinedCommand command, RespReply reply)
     {
-        if (command.Origin is { } origin) OnRun(command, origin);
+        if (command.Origin is { Partitions: > 1 })
+            metrics.CrossPartition.Add(1, new KeyValuePair<string, object?>("command", command.Name));
         if (command.Sent is not null) session.Statistics.SlowLog.Observe(session, command);
         command.Sent = null;
         SetReservation(command, CommandSize + reply.Size);
@@ -240,13 +240,6 @@ internal sealed class RespPipeline(
         SetReservation(command, command.ArgumentBytes > CommandScope.LargeBytes ? command.ArgumentBytes : 0);
         command.Block();
         HasOutput.Set();
-    }
-
-    private void OnRun(PipelinedCommand command, CommandOrigin origin)
-    {
-        commands.Scripts.OnFinished(origin);
-        if (origin.Partitions <= 1) return;
-        metrics.CrossPartition.Add(1, new KeyValuePair<string, object?>("command", command.Name));
     }
 
     /// <summary>Replies to a command that is refused or queued.</summary>

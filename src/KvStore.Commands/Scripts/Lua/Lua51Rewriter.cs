@@ -37,6 +37,13 @@ internal static partial class Lua51Rewriter
             : problem;
     }
 
+    /// <summary>Returns a script's tokens without blanks and comments. An operator such as "==" is two tokens.</summary>
+    public static string[] CodeOf(ReadOnlySpan<byte> source)
+    {
+        var tokens = Token().Matches(Encoding.Latin1.GetString(source));
+        return [.. tokens.Where(token => !token.Groups["blank"].Success).Select(token => token.Value)];
+    }
+
     private static string? Load(nint lua, string source, string name)
     {
         if (LuaApi.Load(lua, Encoding.Latin1.GetBytes(source), source.Length, name, "t") == 0) return null;

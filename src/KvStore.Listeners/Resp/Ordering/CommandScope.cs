@@ -1,4 +1,5 @@
 using KvStore.Commands;
+using KvStore.Core.Buckets;
 using KvStore.Core.Placement;
 using KvStore.Listeners.Keys;
 
@@ -94,13 +95,21 @@ internal readonly record struct CommandScope(CommandScope.Sharing Company, Comma
     private static CommandScope OfScript(
         CommandScope scope, CommandOrigin origin, RespCommandInfo info, in RespRequest request, RespCommandTable table)
     {
-        if (scope.Keys.Count == 0 || table.ColocatesAllKeys(request.Bucket))
+        var placement = table.PlacementOf(request.Bucket);
+        if (scope.Keys.Count == 0 || placement == KeyPlacement.Together)
             return scope with { Company = Sharing.Alone, Reach = Extent.Bucket };
-        var keepsToTag = origin.KeepsSlots || (HaveOneTag(scope.Keys) && table.Scripts.KeepsToTag(info, request, origin));
+
+        // Scripts on keys of several partitions are faster in a lane, where they share a transaction.
+        var isColocated = placement == KeyPlacement.Tag ? HaveOneTag(scope.Keys) : AreOneKey(scope.Keys);
+        var keepsToTag = origin.KeepsSlots || (isColocated && !MayUseUndeclaredKeys(info, request));
         if (keepsToTag) return scope with { Reach = Extent.Tags };
         var mayShare = scope.Company != Sharing.Alone && request.Transaction is null;
         return scope with { Company = mayShare ? Sharing.WithScripts : Sharing.Alone, Reach = Extent.Bucket };
     }
+
+    private static bool MayUseUndeclaredKeys(RespCommandInfo info, in RespRequest request) =>
+        request.Transaction?.Commands.Exists(static step => step.Info.MayUseUndeclaredKeys(step.Command.Arguments))
+        ?? info.MayUseUndeclaredKeys(request.Arguments);
 
     private static Extent ExtentOfAnyKey(RespCommandInfo info)
     {
@@ -112,6 +121,9 @@ internal readonly record struct CommandScope(CommandScope.Sharing Company, Comma
 
     private static bool AwaitsEarlier(RespCommandInfo info, IReadOnlyList<ReadOnlyMemory<byte>> arguments) =>
         info.AwaitsEarlier?.Invoke(arguments) == true;
+
+    private static bool AreOneKey(IReadOnlyList<ReadOnlyMemory<byte>> keys) =>
+        keys.All(key => key.Span.SequenceEqual(keys[0].Span));
 
     private static bool HaveOneTag(IReadOnlyList<ReadOnlyMemory<byte>> keys) =>
         keys.All(key => key.IsEmpty || HashSlot.TagOf(key.Span).SequenceEqual(HashSlot.TagOf(keys[0].Span)));

@@ -22,11 +22,10 @@ internal sealed class ScriptingCommands(KeyAccess keys)
 
     public IEnumerable<RespCommandInfo> All() =>
     [
-        Runs("EVAL", BySource, "Runs a Lua script atomically."),
-        Runs("EVAL_RO", BySource, "Like EVAL, for a read-only script."),
-        Runs("EVALSHA", ByDigest,
-            "Like EVAL, for a script that this node has cached under its SHA-1.") with { AwaitsEarlier = MustWait },
-        Runs("EVALSHA_RO", ByDigest, "Like EVALSHA, for a read-only script.") with { AwaitsEarlier = MustWait },
+        RunsSource("EVAL", "Runs a Lua script atomically."),
+        RunsSource("EVAL_RO", "Like EVAL, for a read-only script."),
+        RunsCached("EVALSHA", "Like EVAL, for a script that this node has cached under its SHA-1."),
+        RunsCached("EVALSHA_RO", "Like EVALSHA, for a read-only script."),
         Runs("FCALL", ByName, "Like EVAL, for a function in a loaded library."),
         Runs("FCALL_RO", ByName, "Like FCALL, for a function with the no-writes flag."),
         RespCommandGroup.Scripting.Sync("SCRIPT", -2, CommandFlags.TouchesAnyKey,
@@ -53,6 +52,17 @@ internal sealed class ScriptingCommands(KeyAccess keys)
     }
 
     private static bool OnlyReads(string name) => name.EndsWith("_RO", StringComparison.Ordinal);
+
+    private RespCommandInfo RunsSource(string name, string summary) => Runs(name, BySource, summary) with
+    {
+        UsesOnlyDeclaredKeys = arguments => _scripts.IsProven(ScriptSource.DigestOf(arguments[0].Span)),
+    };
+
+    private RespCommandInfo RunsCached(string name, string summary) => Runs(name, ByDigest, summary) with
+    {
+        AwaitsEarlier = MustWait,
+        UsesOnlyDeclaredKeys = arguments => _scripts.IsProven(RespArguments.Text(arguments[0])),
+    };
 
     private RespCommandInfo Runs(string name, Func<RespRequest, ValueTask<Outcome<Invocation>>> resolve, string summary) =>
         RespCommandGroup.Scripting.Async(
