@@ -1,3 +1,5 @@
+using System.Text;
+using KvStore.Core.Placement;
 using KvStore.Simulator.Redis;
 using KvStore.Simulator.Worlds;
 using static KvStore.Simulator.Tests.Redis.RedisScript;
@@ -36,6 +38,22 @@ public sealed class PipelinedScriptsSpec
 
         var replies = await client.Receive(pipeline.Length);
         Assert.Equal($"{Slow}", Assert.Single(replies[^1].Texts));
+    });
+
+    [Fact]
+    public void On_the_cluster_port_a_script_follows_the_commands_on_another_tag_of_its_slot() => Run(async (_, cluster) =>
+    {
+        var count = Enumerable.Range(0, int.MaxValue).Select(number => $"count{number}")
+            .First(name => HashSlot.Of(Encoding.UTF8.GetBytes(name)) == HashSlot.Of("own"u8));
+        var client = cluster.ConnectToClusterPort(0);
+        var script = $"EVAL return(redis.call('GET','{count}')) 1 own";
+        await client.Ask(script);
+        var increments = Enumerable.Repeat<string[]>(["MULTI", $"INCR {count}", "EXEC"], Slow).SelectMany(lines => lines);
+        string[] pipeline = ["SET begun 1", .. increments, script];
+
+        client.Send(pipeline);
+
+        Assert.Equal($"{Slow}", (await client.Receive(pipeline.Length))[^1].Text);
     });
 
     [Theory]

@@ -3,6 +3,7 @@ using KvStore.Core.Buckets;
 using KvStore.Core.Calls;
 using KvStore.Core.Coordination;
 using KvStore.Core.Identity;
+using KvStore.Listeners.Resp.Slots;
 using KvStore.Node.RingOwner;
 using KvStore.Node.Settings;
 using KvStore.Simulator.Applications;
@@ -62,6 +63,17 @@ internal sealed class RedisCluster(World world, SimulatedCluster cluster)
             if ((await connection.Ask($"KV.USE {bucket}")).Result == RequestResult.Done) return connection;
             connection.Close();
         }
+    }
+
+    /// <summary>Connects to a node's cluster port. That port knows no address of another node, so it redirects nothing.</summary>
+    public RedisConnection ConnectToClusterPort(int index, string bucket = Default)
+    {
+        var node = Nodes.Node(index)!;
+        var listener = Nodes.Listener(index)!;
+        var self = node.Settings.Id;
+        return listener.Connect(new SlotDirectory(
+            self, BucketName.Create(bucket), () => node.Ring, id => id == self ? "127.0.0.1:1" : null, _ => false,
+            listener.Spaces.Gateway.Time));
     }
 
     /// <summary>Sends a command, which must succeed, on a connection of its own.</summary>

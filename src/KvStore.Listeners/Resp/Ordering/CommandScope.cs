@@ -87,13 +87,12 @@ internal readonly record struct CommandScope(CommandScope.Sharing Company, Comma
         var hasScript = steps?.Exists(static step => step.Info.Has(CommandFlags.UsesColocatedKeys))
             ?? info.Has(CommandFlags.UsesColocatedKeys);
         if (keys.Count > MaxLatchedKeys) return scope with { Reach = Extent.Bucket };
-        if (hasScript) return OfScript(scope, command.Origin, info, request, table);
+        if (hasScript) return OfScript(scope, info, request, table);
         if (keys.Count > 0) return scope;
         return new CommandScope(runsAlone || steps is not null ? Sharing.Alone : Sharing.Unordered, Extent.None);
     }
 
-    private static CommandScope OfScript(
-        CommandScope scope, CommandOrigin origin, RespCommandInfo info, in RespRequest request, RespCommandTable table)
+    private static CommandScope OfScript(CommandScope scope, RespCommandInfo info, in RespRequest request, RespCommandTable table)
     {
         var placement = table.PlacementOf(request.Bucket);
         if (scope.Keys.Count == 0 || placement == KeyPlacement.Together)
@@ -101,7 +100,7 @@ internal readonly record struct CommandScope(CommandScope.Sharing Company, Comma
 
         // Scripts on keys of several partitions are faster in a lane, where they share a transaction.
         var isColocated = placement == KeyPlacement.Tag ? HaveOneTag(scope.Keys) : AreOneKey(scope.Keys);
-        var keepsToTag = origin.KeepsSlots || (isColocated && !MayUseUndeclaredKeys(info, request));
+        var keepsToTag = isColocated && !MayUseUndeclaredKeys(info, request);
         if (keepsToTag) return scope with { Reach = Extent.Tags };
         var mayShare = scope.Company != Sharing.Alone && request.Transaction is null;
         return scope with { Company = mayShare ? Sharing.WithScripts : Sharing.Alone, Reach = Extent.Bucket };
