@@ -27,15 +27,31 @@ public sealed class PipelineOrderSpec(ITestOutputHelper output) : IDisposable
     }
 
     [Theory]
-    [InlineData(1)]
-    [InlineData(3)]
-    [InlineData(5)]
-    public async Task The_checkers_accept_a_cluster(int size)
+    [InlineData(1, 1)]
+    [InlineData(3, 1)]
+    [InlineData(4, 2)]
+    [InlineData(5, 1)]
+    public async Task The_checkers_accept_a_cluster(int size, int shards)
     {
-        await using var nodes = await NodeGroup.Up(size, TestPorts.OffsetOf(nameof(PipelineOrderSpec)));
+        await using var nodes = await NodeGroup.Up(
+            size, TestPorts.OffsetOf(nameof(PipelineOrderSpec)), $"kv-store.node.shards = {shards}");
+        await nodes[1].Api.Put("buckets/locks?policy=strong");
 
-        Assert.Empty(await CheckLongHistory(nodes.Endpoints));
-        Assert.Null(await CheckShortHistories(nodes.Endpoints));
+        foreach (var bucket in (string[])["default", "locks"])
+        {
+            Assert.Empty(await CheckLongHistory(nodes.Endpoints, $"KV.USE {bucket}"));
+            Assert.Null(await CheckShortHistories(nodes.Endpoints, $"KV.USE {bucket}"));
+        }
+    }
+
+    /// <summary>A write that is redirected must have no effect, and the commands around it must keep their order.</summary>
+    [Fact]
+    public async Task The_checker_accepts_the_cluster_port()
+    {
+        await using var nodes = await NodeGroup.Up(nodes: 3, TestPorts.OffsetOf(nameof(PipelineOrderSpec)));
+        IPEndPoint[] ports = [.. nodes.Nodes.Select(node => new IPEndPoint(IPAddress.Loopback, node.ClusterPort))];
+
+        Assert.Empty(await CheckLongHistory(ports, "READONLY"));
     }
 
     [Fact]
@@ -52,12 +68,12 @@ public sealed class PipelineOrderSpec(ITestOutputHelper output) : IDisposable
         Assert.NotNull(inShortHistory);
     }
 
-    private async Task<List<string>> CheckLongHistory(IReadOnlyList<IPEndPoint> servers) =>
-        OrderChecker.Check(await new OrderLoad(Connect(servers), new Random(1).Next).Run(Pipelines));
+    private async Task<List<string>> CheckLongHistory(IReadOnlyList<IPEndPoint> servers, string greeting = "PING") =>
+        OrderChecker.Check(await new OrderLoad(await Connect(servers, greeting), new Random(1).Next).Run(Pipelines));
 
-    private async Task<string?> CheckShortHistories(IReadOnlyList<IPEndPoint> servers)
+    private async Task<string?> CheckShortHistories(IReadOnlyList<IPEndPoint> servers, string greeting = "PING")
     {
-        var connections = Connect(servers);
+        var connections = await Connect(servers, greeting);
         var load = new CrossedLoad(new Random(1).Next);
         for (var round = 0; round < Rounds; round++)
         {
@@ -66,13 +82,16 @@ public sealed class PipelineOrderSpec(ITestOutputHelper output) : IDisposable
         return null;
     }
 
-    private List<RecordedConnection> Connect(IReadOnlyList<IPEndPoint> servers)
+    private async Task<List<RecordedConnection>> Connect(IReadOnlyList<IPEndPoint> servers, string greeting)
     {
         var connections = new List<RecordedConnection>();
         for (var number = 0; number < Connections; number++)
         {
             _opened.Add(new RespConnection(servers[number % servers.Count]));
-            connections.Add(new RecordedConnection(number, new SocketPort(_opened[^1]), () => _clock.Elapsed));
+            var port = new SocketPort(_opened[^1]);
+            port.Send(greeting);
+            Assert.Equal('+', (await port.Receive()).Kind);
+            connections.Add(new RecordedConnection(number, port, () => _clock.Elapsed));
         }
         return connections;
     }

@@ -30,7 +30,9 @@ public sealed class RollingUpgradeSpec(ITestOutputHelper output) : IAsyncLifetim
     public async Task DisposeAsync()
     {
         if (_group is not null) await _group.DisposeAsync();
-        if (_load is not null) await _load.Transactions.DisposeAsync();
+        if (_load is null) return;
+        await _load.Transactions.DisposeAsync();
+        await _load.Pipelines.DisposeAsync();
     }
 
     public void Dispose() => _load?.Dispose();

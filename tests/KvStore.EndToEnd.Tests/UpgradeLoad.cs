@@ -22,16 +22,19 @@ internal sealed class UpgradeLoad : IDisposable
         _values = Traffic.Start(ports, rate: TestLength.Of(100, 500), keys: TestLength.Of(100, 2_000));
         _registers = RegisterClients.Start(ports, Strong, keys: 32);
         Transactions = new UpgradeTransactions(ports);
+        Pipelines = new UpgradePipelines(ports);
         _programs = [.. new[] { NodeBuild.Today, earlier }.DistinctBy(build => build.Cli)
             .Select(build => new DotnetTraffic(build, nodes, Strong))];
     }
 
     public UpgradeTransactions Transactions { get; }
 
+    public UpgradePipelines Pipelines { get; }
+
     /// <summary>Waits until every kind of client has made progress.</summary>
     public Task Goes() => Task.WhenAll(
     [
-        _values.Goes(20 * Step), _registers.Go(2 * Step), Transactions.Go(10 * Step),
+        _values.Goes(20 * Step), _registers.Go(2 * Step), Transactions.Go(10 * Step), Pipelines.Go(5 * Step),
         .. _programs.Select(program => program.Goes(4 * Step)),
     ]);
 
@@ -49,6 +52,7 @@ internal sealed class UpgradeLoad : IDisposable
             + $"{histories.Sum(history => history.Count(call => call.IsUnknown))} of unknown outcome");
         foreach (var program in _programs) output.WriteLine(await program.Stop());
         output.WriteLine(await Transactions.StopAndCheck(through.Ports.Resp));
+        output.WriteLine(await Pipelines.StopAndCheck(through.Ports.Resp));
         Assert.Empty(_values.Violations);
         Assert.All(histories, history => Assert.Equal(LinearizabilityVerdict.Linearizable, WglChecker.Check(history)));
     }

@@ -15,7 +15,7 @@ public sealed class PipelineOrderSpec
     /// <summary>Small clusters start faster.</summary>
     private const string FewPartitions = "kv-store.cluster.partitions = 64";
 
-    public static TheoryData<int> Seeds => [.. Enumerable.Range(1, TestLength.Of(24, 400))];
+    public static TheoryData<int> Seeds => [.. LongForm.Seeds(TestLength.Of(32, 3000))];
 
     [Fact]
     public void In_an_available_bucket() => Run((world, cluster) => CheckBoth(world, cluster, RedisCluster.Default));
@@ -31,7 +31,11 @@ public sealed class PipelineOrderSpec
     {
         int[] sizes = [1, 3, 4, 5];
         var bucket = seed / sizes.Length % 2 == 0 ? RedisCluster.Default : RedisCluster.Strong;
-        Run(sizes[seed % sizes.Length], (world, cluster) => CheckBoth(world, cluster, bucket), (ulong)seed, FewPartitions);
+        var usesClusterPort = bucket == RedisCluster.Default && seed / (2 * sizes.Length) % 2 == 1;
+        Run(sizes[seed % sizes.Length], Check, (ulong)seed, FewPartitions);
+
+        Task Check(World world, RedisCluster cluster) =>
+            usesClusterPort ? CheckBoth(world, ConnectToClusterPorts(cluster)) : CheckBoth(world, cluster, bucket);
     }
 
     [Theory]
@@ -86,9 +90,11 @@ public sealed class PipelineOrderSpec
         }
     }, settings: FewPartitions);
 
-    private static async Task CheckBoth(World world, RedisCluster cluster, string bucket)
+    private static async Task CheckBoth(World world, RedisCluster cluster, string bucket) =>
+        await CheckBoth(world, await Connect(cluster, cluster.Nodes.Count, bucket));
+
+    private static async Task CheckBoth(World world, List<RecordedConnection> connections)
     {
-        var connections = await Connect(cluster, cluster.Nodes.Count, bucket);
         await CheckLongHistory(world, connections);
         var load = new CrossedLoad(world.Random.Next);
         for (var round = 0; round < 30; round++) Assert.Null(SerialSearch.Check(await load.Run(connections[..4])));
@@ -101,6 +107,12 @@ public sealed class PipelineOrderSpec
         var violations = OrderChecker.Check(history);
         Assert.True(violations.Count == 0, string.Join('\n', violations));
     }
+
+    private static List<RecordedConnection> ConnectToClusterPorts(RedisCluster cluster) =>
+    [
+        .. Enumerable.Range(0, Connections).Select(number =>
+            new RecordedConnection(number, cluster.ConnectToClusterPort(number % cluster.Nodes.Count), () => cluster.World.Now)),
+    ];
 
     private static async Task<List<RecordedConnection>> Connect(RedisCluster cluster, int nodes, string bucket)
     {

@@ -66,13 +66,13 @@ internal sealed class RedisCluster(World world, SimulatedCluster cluster)
     }
 
     /// <summary>Connects to a node's cluster port. That port knows no address of another node, so it redirects nothing.</summary>
-    public RedisConnection ConnectToClusterPort(int index, string bucket = Default)
+    public RedisConnection ConnectToClusterPort(int index)
     {
         var node = Nodes.Node(index)!;
         var listener = Nodes.Listener(index)!;
         var self = node.Settings.Id;
         return listener.Connect(new SlotDirectory(
-            self, BucketName.Create(bucket), () => node.Ring, id => id == self ? "127.0.0.1:1" : null, _ => false,
+            self, BucketName.Default, () => node.Ring, id => id == self ? "127.0.0.1:1" : null, _ => false,
             listener.Spaces.Gateway.Time));
     }
 

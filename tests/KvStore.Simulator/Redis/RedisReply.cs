@@ -21,7 +21,7 @@ internal sealed record RedisReply(char Kind, string Text = "", RedisReply[]? Ite
     /// <summary>What the reply promises about its command. An error that no fault explains is thrown.</summary>
     public RequestResult Result => Kind != '-' ? RequestResult.Done : Text.Split(' ')[0] switch
     {
-        "TRYAGAIN" or "BUSY" or "LOADING" or "EXECABORT" => RequestResult.NotDone,
+        "TRYAGAIN" or "BUSY" or "LOADING" or "EXECABORT" or "MOVED" => RequestResult.NotDone,
         "UNKNOWN" or "CLOSED" => RequestResult.Unknown,
         _ => throw new InvalidOperationException($"No client expects {this}."),
     };
