@@ -139,6 +139,7 @@ public sealed class ProjectionSpec(SharedCluster shared) : PluginSpec(shared.Nod
 
         if (isLast) await projection.RebuildAsync();
         else await Cluster.Client.Bucket<string>(projection.Bucket).DeleteAsync("$projection/defect");
+        Assert.Null((await projection.GetStatusAsync()).Problem);
         await CatchUp(projection);
         Assert.Null((await projection.GetStatusAsync()).Problem);
     }
@@ -206,6 +207,23 @@ public sealed class ProjectionSpec(SharedCluster shared) : PluginSpec(shared.Nod
         Assert.Null((await projection.GetStatusAsync()).Problem);
         await CatchUp(projection);
         Assert.Equal((3, 0, 70), await State(projection));
+    }
+
+    [Fact]
+    [Trait("Run", "Release")]
+    public async Task A_step_that_began_before_a_rebuild_does_not_report_its_failure_as_that_of_the_rebuild()
+    {
+        await Write("a", 1, 1);
+        var other = Projection(Count);
+        var failing = Projection(async (_, _) =>
+        {
+            await other.RebuildAsync();
+            throw new KvException("The handler has failed.");
+        });
+
+        await Assert.ThrowsAsync<KvException>(() => CatchUp(failing));
+
+        Assert.Null((await other.GetStatusAsync()).Problem);
     }
 
     [Fact]

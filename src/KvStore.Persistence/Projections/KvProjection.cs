@@ -148,6 +148,8 @@ public sealed class KvProjection
     /// <summary>A restore or a rewind is reported at once, although no runner may have stored its defect yet.</summary>
     private async Task<string?> ReadDefect(OpenJournal journal, ProjectionPosition position, CancellationToken cancelled)
     {
+        // A stored defect concerns the keys that the rebuild is deleting.
+        if (position.IsClearing) return null;
         var defect = await Store.Defect(cancelled) ?? await (await IndexHistory.Read(journal, Index)).FindLostEvents(position);
         return defect is null
             ? null

@@ -37,14 +37,18 @@ internal sealed class ProjectionRunner(
     /// <summary>The offset of the last event of a failed batch. It is tried alone, so that those before it commit.</summary>
     private long _suspect;
 
+    /// <summary>The number of rebuilds before the current step; null until the step has read the position.</summary>
+    private int? _rebuilds;
+
     /// <summary>Returns false if another runner or a rebuild came first. Without new events, it waits a short time.</summary>
     public async Task<bool> Step(CancellationToken stopping)
     {
         ClientTelemetry.IsPolling = true;
+        _rebuilds = null;
         try
         {
             var isDone = await Advance(stopping);
-            await _store.Report(problem: null, stopping);
+            await _store.Report(problem: null, _rebuilds, stopping);
             return isDone;
         }
         catch (Exception problem) when (!stopping.IsCancellationRequested)
@@ -70,6 +74,7 @@ internal sealed class ProjectionRunner(
         var journal = await projection.Journal.Open();
         if (_position is null) await _store.Create(stopping);
         var position = await _store.Position(stopping);
+        _rebuilds = position.Rebuilds;
         if (position.Tag != projection.Options.Tag)
             throw new KvException(
                 $"The projection's offset belongs to {Describe(position.Tag)}, not to {Describe(projection.Options.Tag)}. "
@@ -180,7 +185,7 @@ internal sealed class ProjectionRunner(
     {
         try
         {
-            await _store.Report(problem.Message, stopping);
+            await _store.Report(problem.Message, _rebuilds, stopping);
         }
         catch (KvException)
         {

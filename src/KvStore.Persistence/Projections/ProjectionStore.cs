@@ -9,7 +9,8 @@ namespace KvStore.Persistence.Projections;
 /// <summary>
 /// A projection's bucket, with the handler's keys and the position. Thread-safe.
 /// <para>Invariants: (1) The handler's keys change only in a transaction that checks and replaces the position. (2) After
-/// <see cref="AwaitNewKeys"/>, a listing has all keys that were committed up to that position.</para>
+/// <see cref="AwaitNewKeys"/>, a listing has all keys that were committed up to that position. (3) A step that has read
+/// the position before a rebuild neither stores nor clears a problem after it.</para>
 /// </summary>
 internal sealed class ProjectionStore(KvClient client, BucketName bucket, KvProjectionOptions options)
 {
@@ -57,9 +58,7 @@ internal sealed class ProjectionStore(KvClient client, BucketName bucket, KvProj
 
         async Task Run(IBucketTransaction<byte[]> keys)
         {
-            var stored = await keys.GetAsync(PositionKey);
-            var current = OrInitial(stored is null ? null : positions.Deserialize(Key.Of(PositionKey), stored));
-            if (!expected.IsSameAs(current)) return;
+            if (!expected.IsSameAs(await PositionIn(keys))) return;
             var typed = new ProjectionTransaction(this, keys, cancelled);
             var reached = await body(typed);
             var ring = await client.RequireRing(isFresh: false, cancelled);
@@ -75,7 +74,7 @@ internal sealed class ProjectionStore(KvClient client, BucketName bucket, KvProj
         await client.Bucket<ProjectionPosition>(bucket.Value).UpdateAsync(PositionKey, at => Cleared(at ?? _initial), cancelled);
 
         // Otherwise a caller that waits for the rebuild would take the earlier failure for that of the rebuild.
-        await Report(problem: null, cancelled);
+        await Report(problem: null, rebuilds: null, cancelled);
 
         ProjectionPosition Cleared(ProjectionPosition at) =>
             at with { Tag = options.Tag, Offset = 0, CheckedTo = null, Rebuilds = at.Rebuilds + 1, IsClearing = true };
@@ -86,13 +85,30 @@ internal sealed class ProjectionStore(KvClient client, BucketName bucket, KvProj
     public Task<string?> Defect(CancellationToken cancelled) => Get<string>(DefectKey, serializer: null, cancelled);
 
     /// <summary>Stores the last failure, or null after a success, for the application's other processes.</summary>
-    public async Task Report(string? problem, CancellationToken cancelled)
+    /// <param name="problem">The failure.</param>
+    /// <param name="rebuilds">The <see cref="ProjectionPosition.Rebuilds"/> of the step, if it has read the position.</param>
+    /// <param name="cancelled">Stops waiting.</param>
+    public async Task Report(string? problem, int? rebuilds, CancellationToken cancelled)
     {
         problem = problem?[..Math.Min(problem.Length, MaxProblemLength)];
         if (problem == await Problem(cancelled)) return;
-        if (problem is null) await _bytes.DeleteAsync(ProblemKey, cancelled);
-        else await client.Bucket<string>(bucket.Value).SetAsync(ProblemKey, problem, cancelled);
+
+        // A conflict means that the position has changed, which outdates the report too.
+        await new BucketTransaction<byte[]>(KeysOf<byte[]>(serializer: null), repairs: false, cancelled).Run(Store);
+
+        async Task Store(IBucketTransaction<byte[]> keys)
+        {
+            var isOutdated = rebuilds is not null && rebuilds != (await PositionIn(keys)).Rebuilds;
+            if (isOutdated) return;
+            if (problem is null) keys.Delete(ProblemKey);
+            else keys.Put(ProblemKey, KeysOf<string>(serializer: null).Serialize(problem).ToArray());
+        }
     }
+
+    private async Task<ProjectionPosition> PositionIn(IBucketTransaction<byte[]> keys) =>
+        await keys.GetAsync(PositionKey) is { } stored
+            ? OrInitial(KeysOf<ProjectionPosition>(serializer: null).Deserialize(Key.Of(PositionKey), stored))
+            : _initial;
 
     /// <summary>A projection that has only waited for its first event still follows a change of its options.</summary>
     private ProjectionPosition OrInitial(ProjectionPosition? stored)
