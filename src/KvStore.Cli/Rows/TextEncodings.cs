@@ -76,7 +76,9 @@ internal static class TextEncodings
 
     private static BadRowException? ProblemOf(byte[] start, string? asked) => start switch
     {
-        [] => new("The input is empty. If a command produced it, check whether that command failed."),
+        // Editors and PowerShell write a byte order mark even into an empty file.
+        [] or [0xEF, 0xBB, 0xBF] or [0xFF, 0xFE] or [0xFE, 0xFF] or [0xFF, 0xFE, 0, 0] or [0, 0, 0xFE, 0xFF] =>
+            new("The input is empty. If a command produced it, check whether that command failed."),
         [0x50, 0x4B, 3, 4, ..] or [0xD0, 0xCF, 0x11, 0xE0, ..] =>
             new("This is a workbook or a ZIP file. Save the sheet as CSV, or unpack the file."),
         [0x1F, 0x8B, ..] => new("This is compressed with gzip. Unpack it first."),

@@ -86,6 +86,7 @@ public sealed class ForeignFilesSpec
 
     [Theory]
     [InlineData("", "line 1: The input is empty")]
+    [InlineData("\uFEFF", "line 1: The input is empty")]
     [InlineData("PK\u0003\u0004", "line 1: This is a workbook")]
     [InlineData("id,name\n1,a", "line 1: No header has the columns 'key' and 'value'")]
     [InlineData("key,value,Key\n", "line 1: The header has the column 'key' twice")]
