@@ -71,6 +71,9 @@ internal sealed class KeyValueGateway(
     /// <summary>Returns the actor that pauses the writes at a member, or null if that is unreachable.</summary>
     public Func<NodeId, IActorRef?> PausesOf { get; init; } = static _ => null;
 
+    /// <summary>Whether this node's disk has only its reserve left.</summary>
+    public Func<bool> IsDiskFull { get; init; } = static () => false;
+
     /// <summary>The time on the monotonic clock of the node's scheduler.</summary>
     public Func<TimeSpan> Uptime { get; init; } = static () => TimeSpan.Zero;
 

@@ -50,6 +50,7 @@ internal sealed class KeySpaces(KeyValueGateway gateway, BucketChanges changes, 
         new KeyValueGateway(node.Coordinators.Address, node.Settings, queue, runtime)
         {
             Clock = NodeClock.Get(node.Disk.ActorSystem),
+            IsDiskFull = () => node.Disk.IsFull,
             LeaderGate = node.LeaderGate,
             FirstReplyLimit = () => node.RequestMemory.FirstReplyBytes,
             Admission = node.Admission,

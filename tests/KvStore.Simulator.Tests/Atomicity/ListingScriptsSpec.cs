@@ -329,6 +329,19 @@ public sealed class ListingScriptsSpec
     });
 
     [Theory]
+    [InlineData(RedisCluster.Default)]
+    [InlineData(RedisCluster.Strong)]
+    public void A_script_lists_and_deletes_keys_while_all_disks_are_full(string bucket) => Run(async (world, cluster) =>
+    {
+        await cluster.Ask(bucket, "MSET cache:a 1 cache:b 1 cache:c 1");
+        for (var node = 0; node < 3; node++) cluster.Nodes.ReportFullDisk(node);
+        await world.Delay(5 * Second);
+        var client = await cluster.Connect(bucket: bucket);
+
+        await client.Expect(Eval(Keys + Clear, "cache:*"), ":3");
+    });
+
+    [Theory]
     [InlineData(Keys)]
     [InlineData(Scan)]
     public void A_script_deletes_a_key_whose_latest_sibling_has_expired(string listing) => Run(async (world, cluster) =>

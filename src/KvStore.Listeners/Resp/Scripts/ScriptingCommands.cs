@@ -4,6 +4,7 @@ using KvStore.Listeners.Keys;
 using KvStore.Listeners.Resp.Commands;
 using KvStore.Listeners.Resp.Tracking;
 using KvStore.Listeners.Runtime;
+using KvStore.Node.Routing;
 using static KvStore.Commands.CommandTips;
 
 namespace KvStore.Listeners.Resp.Scripts;
@@ -71,8 +72,24 @@ internal sealed class ScriptingCommands(KeyAccess keys)
                 | (OnlyReads(name) ? CommandFlags.Reads : CommandFlags.Stores | CommandFlags.NeedsMajority),
             summary,
             async request => (await ToSend(request, resolve)).TryGet(out var sent, out var problem)
-                ? ScriptReads.ReplyOf(request, (await keys.Run(request, sent)).Reply)
+                ? WithDiskAdvice(sent, ScriptReads.ReplyOf(request, (await keys.Run(request, sent)).Reply))
                 : RespArguments.Error(problem)) with { Resolve = request => ToSend(request, resolve), AwaitsEarlier = HasNoKeys };
+
+    /// <summary>
+    /// A leader admits a script before it knows what the script does, so advice to delete keys would not help its sender.
+    /// </summary>
+    private RespReply WithDiskAdvice(Invocation script, RespReply reply)
+    {
+        if (reply is not RespReply.Error { Code: "TRYAGAIN" } refusal || OnlyReads(script.Name)) return reply;
+        var namesDisk = refusal.Text.StartsWith(ExplainedRefusal.DiskIsFull, StringComparison.Ordinal);
+        if (!namesDisk && !keys.Spaces.Gateway.IsDiskFull()) return reply;
+        var cause = namesDisk ? "" : " This node's disk is full.";
+        return refusal with
+        {
+            Text = $"{refusal.Text.TrimEnd('.')}.{cause} A script can need disk space even if it only deletes, "
+                + "so use commands such as DEL or HDEL outside a script.",
+        };
+    }
 
     private static async ValueTask<Outcome<Invocation>> ToSend(
         RespRequest request, Func<RespRequest, ValueTask<Outcome<Invocation>>> resolve) =>

@@ -17,6 +17,9 @@ namespace KvStore.Node.Routing;
 /// </summary>
 internal sealed class ExplainedRefusal(IActorRef client, RequestId id, string reason) : IReplyHandler
 {
+    /// <summary>The beginning of the reason for a lack of disk space.</summary>
+    public const string DiskIsFull = "The disk is full";
+
     /// <summary>Returns the client itself unless there is such a reason.</summary>
     public static IActorRef For(IActorRef client, RequestContext context, ClientProtocol.ILeaderRequest request)
     {
@@ -47,7 +50,7 @@ internal sealed class ExplainedRefusal(IActorRef client, RequestId id, string re
         }
         return full.IsNone || writable >= Math.Min(quorum.W, preferenceList.Primaries.Length) || NeedsNoSpace(request)
             ? null
-            : $"The disk is full on node {full}, and too few replicas can store the write. Nothing was changed. "
+            : $"{DiskIsFull} on node {full}, and too few replicas can store the write. Nothing was changed. "
                 + "Free disk space, or delete keys.";
     }
 
