@@ -111,7 +111,12 @@ public sealed partial class KvClient
     IStrongBucket IKvClient.Strong(BucketName name) => Strong(name);
 
     internal Task<StrongResult> Do(BucketName bucket, Key key, StrongOperation command, CancellationToken cancelled) =>
-        Ask<StrongResult>(new StrongCall(NameOf(key, bucket), command, TimeoutOf(null)), cancelled);
+        Do(bucket, key, command, hasRelativeExpiry: false, cancelled);
+
+    internal Task<StrongResult> Do(
+        BucketName bucket, Key key, StrongOperation command, bool hasRelativeExpiry, CancellationToken cancelled) =>
+        Ask<StrongResult>(
+            new StrongCall(NameOf(key, bucket), command, TimeoutOf(null)) { HasRelativeExpiry = hasRelativeExpiry }, cancelled);
 
     private async Task<BucketResult> Create(
         BucketName name, KeyPlacement? placement, BucketPolicy policy, Quorum? quorum, TimeSpan? defaultTtl,

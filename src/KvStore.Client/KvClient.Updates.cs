@@ -131,6 +131,8 @@ public sealed partial class KvClient
         var (name, timeout) = TermsOf(key, options);
         // 0 means no expiry, so a time at or before 1970 is sent as 1, which has already passed.
         var write = new WriteIf(value, options?.ExpiresAt is { } at ? Math.Max(1, at.ToUnixTimeMilliseconds()) : 0);
+        if (options?.TimeToLive is { } life && _ring.Value is { } ring)
+            write = write.Lasting((long)life.TotalMilliseconds, ring.Level);
         return CallerContext.Without(() => Perform(name, new ConditionalWrite(write, seen?.Bytes), Now + timeout, cancelled));
     }
 

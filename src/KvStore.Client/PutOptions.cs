@@ -23,6 +23,9 @@ public sealed record PutOptions
     /// </summary>
     public DateTimeOffset? ExpiresAt { get; init; }
 
+    /// <summary>The duration from which <see cref="ExpiresAt"/> was computed. A paused write then starts it later.</summary>
+    internal TimeSpan? TimeToLive { get; init; }
+
     /// <summary>The session that this write belongs to; null for none.</summary>
     public KvSession? Session { get; init; }
 

@@ -75,7 +75,8 @@ public sealed class StrongBucket : IStrongBucket
         };
         // 0 means no expiry, so a time at or before 1970 is sent as 1, which has already passed.
         var expiresAt = options.ExpiresAt is { } at ? Math.Max(1, at.ToUnixTimeMilliseconds()) : 0;
-        return _client.Do(Name, key, command with { ExpiresAt = expiresAt }, cancellationToken);
+        var hasRelativeExpiry = options.TimeToLive is not null;
+        return _client.Do(Name, key, command with { ExpiresAt = expiresAt }, hasRelativeExpiry, cancellationToken);
     }
 
     /// <summary>Writes a value only if the key has the expected version.</summary>

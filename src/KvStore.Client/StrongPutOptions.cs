@@ -16,4 +16,7 @@ public sealed record StrongPutOptions
 
     /// <summary>The expiry time, with millisecond precision, by the clock of the key's leader; null for never.</summary>
     public DateTimeOffset? ExpiresAt { get; init; }
+
+    /// <summary>The duration from which <see cref="ExpiresAt"/> was computed. A paused write then starts it later.</summary>
+    internal TimeSpan? TimeToLive { get; init; }
 }

@@ -105,7 +105,7 @@ internal static class ClientProtocol
         /// <summary>The expiry time in milliseconds since 1970 (UTC); 0 for never.</summary>
         public long ExpiresAt { get; init; }
 
-        /// <summary>Whether its client has given a duration. Only a node's ports set it; it is not sent.</summary>
+        /// <summary>Whether its client has given a duration, so that a pause of the write postpones the expiry.</summary>
         public bool HasRelativeExpiry { get; init; }
 
         /// <summary>Whether the reply includes the sealed causal context of the state after the write.</summary>

@@ -117,6 +117,8 @@ public sealed class CasesSpec
         v          | KV.WRITEIF k ABSENT 0 w    | :0                     | v
         v@9000     | KV.WRITEIF k ABSENT 0 w    | :1                     | w
         v          | KV.WRITEIF k 0 50000 w     | :1                     | w@50000
+        v          | KV.WRITEIF k 0 PX:500 w    | :10500                 | w@10500
+        v          | KV.WRITEIF k 0 PX:0 w      | -ERR syntax error      | v
         v          | KV.WRITEIF k -7 0 w        | :0                     | v
         v          | KV.WRITEIF k 0 0           | :1                     | -
         v@20000    | KV.WRITEIF k LIVE:0 0 w    | :1                     | w

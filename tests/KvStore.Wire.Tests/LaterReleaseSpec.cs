@@ -34,9 +34,8 @@ public sealed class LaterReleaseSpec
         {
             ReplicaProtocol.StoreReplica store => (store.Term.IsNone ? 1 + NodeId.Size : 0) + 1,
             ReplicaProtocol.ReadReplica read => (read.Term.IsNone ? 1 + NodeId.Size : 0) + 4,
-            ClientProtocol.RunCommand => 2,
-            ClientProtocol.StrongKeyRequest or ReplicaProtocol.ReplicaRefused => 1,
-            LeaderProtocol.TermPromised or ClientProtocol.Put => 1,
+            ClientProtocol.RunCommand or ClientProtocol.StrongKeyRequest or ClientProtocol.Put => 2,
+            ReplicaProtocol.ReplicaRefused or LeaderProtocol.TermPromised => 1,
             LogProtocol.FindOldestReservation { Absent.IsEmpty: true } or LogProtocol.OldestReservation { Silence.Ticks: 0 } => 1,
             NodeProtocol.Welcome or NodeProtocol.Apply or NodeProtocol.StageChange => 1,
             NodeProtocol.HelloRejected => 2,

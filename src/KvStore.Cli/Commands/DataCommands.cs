@@ -45,7 +45,7 @@ internal static class DataCommands
                 var life = TimeToLiveOf(parsed.GetValue(ttl));
                 var options = request.Put(name, parsed);
                 await using var client = await DataAccess.Connect(verbContext, request.Timeout(parsed));
-                options = options with { ExpiresAt = await client.GetTimeAsync(verbContext.Cancelled) + life };
+                options = options with { ExpiresAt = await client.GetTimeAsync(verbContext.Cancelled) + life, TimeToLive = life };
                 var strong = await StrongKeyVerbs.Find(client, options.Bucket);
                 var expected = StrongKeyVerbs.Version(strong, parsed.GetValue(version), seen);
                 if (strong is null)
@@ -65,6 +65,7 @@ internal static class DataCommands
                     ExpectedVersion = expected,
                     OnlyIfAbsent = parsed.GetValue(absent),
                     ExpiresAt = options.ExpiresAt,
+                    TimeToLive = life,
                 };
                 return StrongKeyVerbs.SayWritten(
                     verbContext, await Checked(() => strong.WriteAsync(key, bytes, terms, verbContext.Cancelled)));

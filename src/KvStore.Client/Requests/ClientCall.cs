@@ -62,6 +62,7 @@ internal sealed record WriteCall(BucketKey Key, ReadOnlyMemory<byte>? Value, Put
         Mode = Mode,
         Context = Context.Bytes,
         ExpiresAt = ExpiresAt,
+        HasRelativeExpiry = Options.TimeToLive is not null,
         WantsContext = true,
         ReplacesObjects = ReplacesObjects,
     };
@@ -69,8 +70,11 @@ internal sealed record WriteCall(BucketKey Key, ReadOnlyMemory<byte>? Value, Put
 
 internal sealed record StrongCall(BucketKey Key, StrongOperation Command, TimeSpan Timeout) : KeyCall(Key, Session: null, Timeout)
 {
+    /// <inheritdoc cref="ClientProtocol.Put.HasRelativeExpiry"/>
+    public bool HasRelativeExpiry { get; init; }
+
     public override ClientProtocol.StrongKeyRequest RequestOf(RequestId id, TimeSpan budget, bool isRepeat) =>
-        new(id, Key, Command, budget) { IsRepeat = isRepeat };
+        new(id, Key, Command, budget) { IsRepeat = isRepeat, HasRelativeExpiry = HasRelativeExpiry };
 }
 
 /// <summary>A command that runs at its key's leader.</summary>

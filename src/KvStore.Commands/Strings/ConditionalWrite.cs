@@ -52,10 +52,14 @@ internal sealed class ConditionalWrite(WriteIf write, ReadOnlyMemory<byte>? expe
         else Command = Command with { Stamp = ObjectView.StampOf(state), RequiresValue = requiresValue };
     }
 
-    /// <summary>Handles the leader's reply to <see cref="Command"/>, which is 1 if it wrote.</summary>
+    /// <summary>Handles the leader's reply to <see cref="Command"/>, which is 0 if it did not write.</summary>
     public void OnReply(long reply)
     {
-        if (reply == 1) Outcome = Result.Written;
+        if (reply != 0)
+        {
+            Outcome = Result.Written;
+            Command = Command.AsWritten(reply);
+        }
         else if (expected is null) Outcome = Result.Present;
         else if (++_rejections == WriteIf.MaxTries) Outcome = Result.Diverged;
         else NeedsRead = true;

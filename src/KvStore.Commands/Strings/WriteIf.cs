@@ -1,12 +1,14 @@
 using KvStore.Core.Causality;
 using KvStore.Core.Identity;
 using KvStore.Core.Objects;
+using KvStore.Core.RollingUpgrade;
 
 namespace KvStore.Commands.Strings;
 
 /// <summary>
-/// <c>KV.WRITEIF key ABSENT|[LIVE:]stamp expires-at [value]</c>: writes if the key has no value, or is unchanged since the sender
-/// read it, and replies whether it did. Implements conditional writes of the HTTP API and the .NET client outside strong buckets.
+/// <c>KV.WRITEIF key ABSENT|[LIVE:]stamp expires-at|PX:milliseconds [value]</c>: writes if the key has no value, or is unchanged
+/// since the sender read it. Replies 0 if it did not write, and otherwise 1, or the expiry that it has computed from <c>PX:</c>.
+/// Implements conditional writes of the HTTP API and the .NET client outside strong buckets.
 /// </summary>
 /// <param name="Value">The new value; null deletes.</param>
 /// <param name="ExpiresAt">The expiry in Unix milliseconds, or 0 for none.</param>
@@ -26,17 +28,33 @@ internal sealed record WriteIf(ReadOnlyMemory<byte>? Value, long ExpiresAt, ulon
     /// <summary>Whether the key must also still have a value, because expiry keeps the stamp. From cluster version 7.</summary>
     public bool RequiresValue { get; init; }
 
+    /// <summary>If positive, the milliseconds from the write to the expiry, in place of <see cref="ExpiresAt"/>.</summary>
+    public long TimeToLive { get; private init; }
+
     public override AccessMode Access => AccessMode.Updates;
 
     public override bool MayStoreValue => Value is not null;
 
     private static ReadOnlySpan<byte> Live => "LIVE:"u8;
 
+    private static ReadOnlySpan<byte> Relative => "PX:"u8;
+
+    /// <summary>Lets the leader compute the expiry, so that waiting does not shorten the value's life.</summary>
+    /// <param name="timeToLive">In milliseconds; 0 keeps <see cref="ExpiresAt"/>.</param>
+    /// <param name="level">The cluster version.</param>
+    public WriteIf Lasting(long timeToLive, int level) =>
+        Version7.SendsTimeToLive(level) ? this with { TimeToLive = timeToLive } : this;
+
+    /// <summary>Returns the write with the expiry that it got, given the leader's reply that it has written.</summary>
+    public WriteIf AsWritten(long reply) => TimeToLive > 0 ? this with { ExpiresAt = reply, TimeToLive = 0 } : this;
+
     public Invocation On(Key key)
     {
         var condition = Stamp is { } stamp ? ArgumentParser.OfInteger(unchecked((long)stamp)) : Absent;
         if (RequiresValue) condition = (byte[])[.. Live, .. condition.Span];
-        ReadOnlyMemory<byte>[] args = [key.Span.ToArray(), condition, ArgumentParser.OfInteger(ExpiresAt)];
+        var expiry = ArgumentParser.OfInteger(TimeToLive > 0 ? TimeToLive : ExpiresAt);
+        if (TimeToLive > 0) expiry = (byte[])[.. Relative, .. expiry.Span];
+        ReadOnlyMemory<byte>[] args = [key.Span.ToArray(), condition, expiry];
         return new Invocation(Name, Value is { } bytes ? [.. args, bytes] : args);
     }
 
@@ -50,9 +68,12 @@ internal sealed record WriteIf(ReadOnlyMemory<byte>? Value, long ExpiresAt, ulon
 
     internal static WriteIf Parse(Arguments arguments)
     {
-        if (arguments.Count > 4 || !ArgumentParser.TryInteger(arguments[2], out var expiresAt) || expiresAt < 0)
-            throw RefusedException.Syntax();
-        var write = new WriteIf(arguments.Count == 4 ? arguments[3] : default(ReadOnlyMemory<byte>?), expiresAt);
+        var isRelative = arguments[2].Span.StartsWith(Relative);
+        var isNumber = ArgumentParser.TryInteger(arguments[2][(isRelative ? Relative.Length : 0)..], out var expiry);
+        var isValidExpiry = isNumber && expiry >= (isRelative ? 1 : 0);
+        if (arguments.Count > 4 || !isValidExpiry) throw RefusedException.Syntax();
+        var value = arguments.Count == 4 ? arguments[3] : default(ReadOnlyMemory<byte>?);
+        var write = isRelative ? new WriteIf(value, ExpiresAt: 0) { TimeToLive = expiry } : new WriteIf(value, expiry);
         if (arguments[1].Span.SequenceEqual(Absent.Span)) return write;
         var requiresValue = arguments[1].Span.StartsWith(Live);
         return ArgumentParser.TryInteger(arguments[1][(requiresValue ? Live.Length : 0)..], out var stamp)
@@ -62,9 +83,14 @@ internal sealed record WriteIf(ReadOnlyMemory<byte>? Value, long ExpiresAt, ulon
 
     private protected override ObjectType? WorksOn => ObjectType.Bytes;
 
-    private protected override Decision Decide(KeyValue current, CommandContext at) => Holds(current)
-        ? new Decision(Value is { } bytes ? new Change.Put(bytes, ExpiresAt) : Change.Deletion, Reply.One)
-        : Decision.Only(Reply.Zero);
+    private protected override Decision Decide(KeyValue current, CommandContext at)
+    {
+        if (!Holds(current)) return Decision.Only(Reply.Zero);
+        if (Value is not { } bytes) return new Decision(Change.Deletion, Reply.One);
+        if (TimeToLive == 0) return new Decision(new Change.Put(bytes, ExpiresAt), Reply.One);
+        var expiresAt = at.Now + Math.Min(TimeToLive, long.MaxValue - at.Now);
+        return new Decision(new Change.Put(bytes, expiresAt), new Reply.Integer(expiresAt));
+    }
 
     private bool Holds(KeyValue current)
     {

@@ -65,9 +65,12 @@ internal sealed class ValueEndpoints(KeySpaces spaces)
                 return ValueResponses.Of(problem);
             value = bytes;
         }
-        var written = asked.Options.IsConditional
-            ? await spaces.Updates.Write(asked.Key, value, asked.Options, context.RequestAborted)
-            : await spaces.Versions.Write(asked.Key, value, asked.Options, context.RequestAborted);
+
+        // The upload, or the wait for its memory, may have taken longer than the time to live.
+        var options = asked.Options.StartingAt(spaces.Gateway.Now);
+        var written = options.IsConditional
+            ? await spaces.Updates.Write(asked.Key, value, options, context.RequestAborted)
+            : await spaces.Versions.Write(asked.Key, value, options, context.RequestAborted);
         if (!written.TryGet(out var done, out problem)) return ValueResponses.Of(problem);
         ValueResponses.SetTag(context.Response, done);
         return Results.NoContent();

@@ -112,7 +112,7 @@ internal sealed record ValueRequest(BucketKey Key, VersionOptions Options)
             Quorum = given.Count > 0 || sloppy != Flag.None || strict != Flag.None ? quorum : null,
             Overwrites = overwrite != Flag.No,
             ExpiresAt = expiresAt,
-            HasRelativeExpiry = expiresAt != 0,
+            TimeToLive = expiresAt == 0 ? 0 : expiresAt - now,
             IsMonotonic = monotonic == Flag.Yes,
         };
     }

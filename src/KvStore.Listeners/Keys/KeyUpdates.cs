@@ -45,7 +45,8 @@ internal sealed class KeyUpdates(KeyValueGateway gateway, Func<Ring> ring)
     {
         if (options.Quorum is not null) return NoNumbers;
         var expected = options.Context.IsEmpty ? default(ReadOnlyMemory<byte>?) : options.Context;
-        var write = new ConditionalWrite(new WriteIf(value, options.ExpiresAt), expected);
+        var command = new WriteIf(value, options.ExpiresAt).Lasting(options.TimeToLive, ring().Level);
+        var write = new ConditionalWrite(command, expected);
         var began = gateway.Time.GetTimestamp();
         while (write.Outcome is null)
         {

@@ -28,12 +28,18 @@ internal sealed record VersionOptions(BucketDefinition Bucket)
     /// <summary>The expiry in milliseconds since 1970; 0 for none.</summary>
     public long ExpiresAt { get; init; }
 
-    /// <summary>Whether the client has given the expiry as a duration.</summary>
-    public bool HasRelativeExpiry { get; init; }
+    /// <summary>If the client has given the expiry as a duration: its milliseconds. Otherwise 0.</summary>
+    public long TimeToLive { get; init; }
+
+    public bool HasRelativeExpiry => TimeToLive > 0;
 
     /// <summary>Whether every later read must see what this read returns.</summary>
     public bool IsMonotonic { get; init; }
 
     /// <summary>The time budget; null for the node's request timeout.</summary>
     public TimeSpan? Budget { get; init; }
+
+    /// <summary>Returns the options with a time to live that begins at <paramref name="now"/>.</summary>
+    public VersionOptions StartingAt(long now) =>
+        HasRelativeExpiry ? this with { ExpiresAt = now + Math.Min(TimeToLive, long.MaxValue - now) } : this;
 }

@@ -46,7 +46,9 @@ internal static class ClientFormats
                 writer.Flag(message.WantsContext);
                 writer.Epoch(message.ForwardedAtEpoch);
                 writer.Flag(message.ReplacesObjects);
-                if (message.SinceFirstAttempt > TimeSpan.Zero) writer.Duration(message.SinceFirstAttempt);
+                if (message.SinceFirstAttempt > TimeSpan.Zero || message.HasRelativeExpiry)
+                    writer.Duration(message.SinceFirstAttempt);
+                if (message.HasRelativeExpiry) writer.Flag(true);
             },
             static (ref WireReader reader) => new(reader.Request(), reader.Key(), reader.Data(), reader.Budget())
             {
@@ -58,6 +60,7 @@ internal static class ClientFormats
                 ForwardedAtEpoch = reader.Epoch(),
                 ReplacesObjects = reader.HasMore && reader.Flag(),
                 SinceFirstAttempt = reader.HasMore ? reader.Duration() : TimeSpan.Zero,
+                HasRelativeExpiry = reader.HasMore && reader.Flag(),
             }),
         new MessageFormat<ClientProtocol.GetDone>(
             8,

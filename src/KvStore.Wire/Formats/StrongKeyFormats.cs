@@ -19,7 +19,8 @@ internal static class StrongKeyFormats
                 writer.Flag(message.IsRepeat);
                 writer.Epoch(message.ForwardedAtEpoch);
                 writer.Number((ulong)message.Command.ExpiresAt);
-                if (message.ReplyLimit > 0) writer.Count(message.ReplyLimit);
+                if (message.ReplyLimit > 0 || message.HasRelativeExpiry) writer.Count(message.ReplyLimit);
+                if (message.HasRelativeExpiry) writer.Flag(true);
             },
             static (ref WireReader reader) =>
             {
@@ -30,7 +31,9 @@ internal static class StrongKeyFormats
                 };
                 var expiresAt = reader.HasMore ? (long)reader.Number(long.MaxValue) : 0;
                 message.ReplyLimit = reader.HasMore ? reader.Count(int.MaxValue) : 0;
-                return expiresAt == 0 ? message : message with { Command = message.Command with { ExpiresAt = expiresAt } };
+                var isRelative = reader.HasMore && reader.Flag();
+                if (expiresAt == 0) return message;
+                return message with { Command = message.Command with { ExpiresAt = expiresAt }, HasRelativeExpiry = isRelative };
             }),
         new MessageFormat<ClientProtocol.StrongKeyDone>(
             54,

@@ -1,4 +1,6 @@
 using System.Globalization;
+using System.Net;
+using KvStore.TestSupport.Redis;
 
 namespace KvStore.Listeners.Tests.Http;
 
@@ -53,6 +55,26 @@ public sealed class UpdatesSpec(HttpNode node) : IClassFixture<HttpNode>
         Assert.Equal((200, tag, value), await node.Get("/v1/keys/kept"));
     }
 
+    [Theory]
+    [InlineData("uploaded", false)]
+    [InlineData("uploaded-if-absent", true)]
+    public async Task A_time_to_live_begins_after_the_upload(string key, bool ifAbsent)
+    {
+        using var patient = new SocketsHttpHandler { Expect100ContinueTimeout = HangGuard.Timeout };
+        using var http = new HttpClient(patient) { BaseAddress = node.Http.BaseAddress };
+        using var body = new LateContent();
+        using var put = new HttpRequestMessage(HttpMethod.Put, $"/v1/keys/{key}?ttl=3600") { Content = body };
+        put.Headers.ExpectContinue = true;
+        if (ifAbsent) put.Headers.Add("If-None-Match", "*");
+
+        using var answer = await http.SendAsync(put);
+
+        Assert.Equal(204, (int)answer.StatusCode);
+        using var redis = new RawRedis(node.RedisPort);
+        var expiresAt = long.Parse(redis.Ask("PEXPIRETIME", key).AsSpan(1).TrimEnd(), CultureInfo.InvariantCulture);
+        Assert.InRange(expiresAt, body.SentAt + 3_600_000, long.MaxValue);
+    }
+
     private static Task<T[]> AtOnce<T>(Func<int, Task<T>> client) => Task.WhenAll(Enumerable.Range(0, 16).Select(client));
 
     private async Task<string> KeyIn(string policy, string key)
@@ -65,5 +87,27 @@ public sealed class UpdatesSpec(HttpNode node) : IClassFixture<HttpNode>
     {
         using var answer = await node.Send(method, url, null, headers);
         return ((int)answer.StatusCode, await answer.Content.ReadAsStringAsync());
+    }
+
+    /// <summary>A body that is sent once the clock has advanced, after the node has asked for it.</summary>
+    private sealed class LateContent : HttpContent
+    {
+        public long SentAt { get; private set; }
+
+        private static long Now => DateTimeOffset.UtcNow.ToUnixTimeMilliseconds();
+
+        protected override async Task SerializeToStreamAsync(Stream stream, TransportContext? context)
+        {
+            var askedAt = Now;
+            await HangGuard.Until(() => Now > askedAt, "the clock advances");
+            SentAt = Now;
+            await stream.WriteAsync("v"u8.ToArray());
+        }
+
+        protected override bool TryComputeLength(out long length)
+        {
+            length = 1;
+            return true;
+        }
     }
 }

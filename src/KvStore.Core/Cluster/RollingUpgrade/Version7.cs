@@ -16,6 +16,9 @@ internal static class Version7
     /// <summary>Whether a conditional write can also require that its key still has a value.</summary>
     public static bool CanRequireValue(int level) => IsReached(level);
 
+    /// <summary>Whether a conditional write can carry a time to live instead of an expiry time.</summary>
+    public static bool SendsTimeToLive(int level) => IsReached(level);
+
     /// <summary>Whether a page can begin after a member of a sorted set or after a long name, instead of at an index.</summary>
     public static bool PagesAfterMembers(int level) => IsReached(level);
 

@@ -53,10 +53,11 @@ internal static class VersionArguments
         if (!ReadContext(given).TryGet(out var context, out problem)) return problem;
         var units = given.Keys.Where(keyword => Expiry.UnitOf(keyword) is not null).ToList();
         if (units.Count > 1) return Problem.Wrong($"{units[0]} and {units[1]} exclude each other. Nothing was done.");
+        var now = spaces.Gateway.Now;
         long expiresAt = 0;
         if (units.Count == 1)
         {
-            var (unit, now) = (Expiry.UnitOf(units[0])!.Value, spaces.Gateway.CurrentContext().Now);
+            var unit = Expiry.UnitOf(units[0])!.Value;
             if (!Expiry.TryReadAt(unit, given[units[0]], request.Name, now, out expiresAt, out var invalid))
                 return Problem.Wrong(invalid.Text);
         }
@@ -73,7 +74,7 @@ internal static class VersionArguments
             Quorum = given.Keys.Any(IsOfQuorum) ? quorum : null,
             Context = context,
             ExpiresAt = expiresAt,
-            HasRelativeExpiry = units is ["EX" or "PX"],
+            TimeToLive = units is ["EX" or "PX"] ? expiresAt - now : 0,
             Expected = expected,
             IsMonotonic = given.ContainsKey("MONOTONIC"),
         };
