@@ -58,8 +58,9 @@ internal sealed class StartupRestore(ActorSystem system, NodeSettings settings, 
         var source = _restore.Source ?? plan.Source;
         if (BackupFolder.IsInS3(source) && S3Package.FindOpener() is null)
             throw Mistake($"needs the package KvStore.Backups.S3 to read {source}");
-        Logging.GetLogger(system, typeof(StartupRestore)).Info(
-            "This node restores {Bytes} bytes of node {Node} from {Source}", node.Bytes, node.Base.Node, source);
+        var log = Logging.GetLogger(system, typeof(StartupRestore));
+        log.Info("This node restores {Bytes} bytes of node {Node} from {Source}", node.Bytes, node.Base.Node, source);
+        foreach (var warning in plan.Unfinished) log.Warning("The restored data is incomplete: {Warning}", warning);
         enterStep(StartSteps.Restore);
         using var stop = new CancellationTokenSource();
 #pragma warning disable RS0030 // It may take hours, and must not block the start of the application.

@@ -68,7 +68,7 @@ internal sealed class BulkImportVerb(string destination, ImportOptions options, 
         });
         ImportOutput.Print(WantsJson, plan, import.Place, clock.Elapsed, backup);
         HttpVerb.Remark(
-            $"backup {backup} has the keys. Start a new cluster from it: {Installation.Kv} up --restore {destination}, "
+            $"backup {backup} has the keys. Start a new cluster from it: {Installation.Kv} up --restore {destination} --quick, "
             + $"or {Installation.Kv} restore {destination} --write-plan FILE");
     }
 

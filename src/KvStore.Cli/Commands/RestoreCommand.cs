@@ -9,7 +9,6 @@ using KvStore.Core.Buckets;
 using KvStore.Core.Identity;
 using KvStore.Data.Backups;
 using KvStore.Storage;
-using KvStore.Storage.Vfs;
 
 namespace KvStore.Cli.Commands;
 
@@ -17,9 +16,6 @@ namespace KvStore.Cli.Commands;
 internal sealed class RestoreCommand
 {
     public const string Name = "restore";
-
-    /// <summary>Bounds the replay of a log that is small only because it compresses well.</summary>
-    private const long MaxScratchBytesInMemory = 128 << 20;
 
     private readonly Argument<string> _folder = new("folder") { Description = "the directory or s3:// URL of kv backup" };
     private readonly Option<string?> _backup = new("--backup")
@@ -95,7 +91,7 @@ internal sealed class RestoreCommand
     [
         _list, _backup, _at, _buckets, _tables, _keys, _hex, _match, _as, _accounts, _withoutAccounts, _merge, _replace,
         _scratch, _dryRun, _yes, _risk, _caches, _withoutCaches, _withoutExpiry, _skipSpace, _physical.PlanFile,
-        _physical.Addresses,
+        _physical.Addresses, _physical.Quick,
     ];
 
     public static Command Create()
@@ -128,10 +124,8 @@ internal sealed class RestoreCommand
             var isFullRestore = request.Selection.IsWhole && !parsed.GetValue(_accounts);
             if (isFullRestore && RestoreAdvice.FasterWay(cut) is { } hint) HttpVerb.Remark(hint);
             using var target = await TargetCluster.Open(context.Cluster, context.Cancelled);
-            using var scratch = parsed.GetValue(_scratch) is var given && given is null && folder.IsLocal
-                ? ScratchDirectory.OrMemory(Path.GetTempPath(), cut.LogBytes)
-                : new ScratchDirectory(given ?? Path.GetTempPath());
-            using var saved = await Replay(folder, cut, scratch, context.Cancelled);
+            using var scratch = ScratchReplay.DirectoryFor(folder, cut, parsed.GetValue(_scratch));
+            using var saved = await ScratchReplay.Run(folder, cut, scratch, context.Cancelled);
             if (saved.Leases.Select(lease => lease.Problem).OfType<string>().FirstOrDefault() is { } why)
                 HttpVerb.Remark($"warning: the backup cannot be locked ({why}). Do not run kv backup --keep meanwhile.");
             return parsed.GetValue(_accounts)
@@ -157,40 +151,16 @@ internal sealed class RestoreCommand
 
     private async Task<int> WritePlan(ParseResult parsed, RestoreRequest request, DateTimeOffset? at, CancellationToken cancelled)
     {
-        Option[] allowed = [_physical.PlanFile, _physical.Addresses, _backup, _at, _scratch, _dryRun, _yes];
+        Option[] allowed = [_physical.PlanFile, _physical.Addresses, _physical.Quick, _backup, _at, _scratch, _dryRun, _yes];
         if (Options.Except(allowed).FirstOrDefault(one => parsed.GetResult(one) is { Implicit: false }) is { } other)
             throw Usage($"--write-plan restores a whole cluster as it was, so it takes no {other.Name}.");
         var folder = Destinations.Open(parsed.GetValue(_folder)!, cancelled);
         var cut = RequestedCut.Of(folder, parsed.GetValue(_backup), at, acceptsRisk: false);
         var survey = await PhysicalPlanning.Survey(folder, cut, parsed.GetValue(_scratch), cancelled);
-        return await _physical.Run(parsed, survey, request, _cluster.WantsJson(parsed), cancelled);
-    }
-
-    private static async Task<SavedCluster> Replay(
-        BackupFolder folder, ChosenCut cut, ScratchDirectory? scratch, CancellationToken cancelled)
-    {
-        using var progress = new ProgressLine();
-        var place = scratch is null
-            ? new ReplayOptions(new MemoryFileSystem { CapacityBytes = MaxScratchBytesInMemory }, "/scratch")
-            {
-                MaxMemtableBytes = 8 << 20,
-            }
-            : new ReplayOptions(RealFileSystem.Instance, scratch.Location);
-        var options = place with
-        {
-            Progress = (read, total) =>
-            {
-                if (progress.IsDue) progress.Show($"replaying: {ByteSize.Text(read)} of {ByteSize.Text(total)}");
-            },
-        };
-        try
-        {
-            return await CutReplay.Run(folder, cut, options, cancelled);
-        }
-        catch (DiskFullException) when (scratch is null)
-        {
-            throw ScratchDirectory.TooLargeForMemory(Path.GetTempPath(), $"{ByteSize.Text(MaxScratchBytesInMemory)} of files");
-        }
+        var plan = survey.PlanAt(_physical.AddressesFor(parsed, survey));
+        if (!parsed.GetValue(_physical.Quick))
+            plan = await PhysicalPlanning.WithUnfinished(plan, folder, cut, parsed.GetValue(_scratch), cancelled);
+        return await _physical.Run(parsed, survey, plan, request, _cluster.WantsJson(parsed), cancelled);
     }
 
     private RestoreRequest RequestOf(ParseResult parsed)

@@ -5,6 +5,7 @@ using System.Runtime.InteropServices;
 using KvStore.Cli.LocalCluster;
 using KvStore.Cli.Nodes;
 using KvStore.Cli.Output;
+using KvStore.Cli.Restoring;
 using KvStore.Cli.Upgrades;
 using KvStore.Core.Buckets;
 using KvStore.Transport.Delays;
@@ -119,6 +120,9 @@ internal static class UpCommand
             LocalPorts.RequireFree(missing, directory.Load() is null ? LocalPorts.StopOrMove : LocalPorts.StopTheOther);
         if (call.Network is not null) directory.Save(call.Network);
         var isFirst = !cluster.IsFounded;
+
+        // The start deletes the plan. A kv up that continues an interrupted restore finds the warnings there too.
+        var unfinished = cluster.IsRestoring ? PhysicalPlanning.UnfinishedIn(directory.RestorePlanFile) : [];
         if (missing.Count == 0)
             await Console.Error.WriteLineAsync(
                 $"the cluster in {directory.Path} is already running; nothing was started", CancellationToken.None);
@@ -140,7 +144,9 @@ internal static class UpCommand
             HttpVerb.Remark(
                 "the nodes are running, but cannot all reach each other, so requests may fail. "
                 + $"{Installation.Kv} status shows their state.");
-        if (call.Detach) return isAsRequested ? ExitCode.Done : ExitCode.Unknown;
+        UpRestoreOptions.ReportUnfinished(unfinished);
+        var ofRestore = unfinished.Count == 0 ? ExitCode.Done : ExitCode.Unknown;
+        if (call.Detach) return isAsRequested ? ofRestore : ExitCode.Unknown;
         await Console.Error.WriteLineAsync("Ctrl-C stops the cluster.", CancellationToken.None);
         // Closing the terminal stops the cluster, as Ctrl-C does.
         using var stop = CancellationTokenSource.CreateLinkedTokenSource(cancelled);
@@ -152,7 +158,7 @@ internal static class UpCommand
         await StaysUntilCancelled(directory, cluster, stop.Token);
         // Reload the layout, because nodes may have joined since the start.
         DownCommand.StopAll(directory, directory.Load() ?? cluster);
-        return ExitCode.Done;
+        return ofRestore;
     }
 
     private static async Task<ClusterLayout> Start(

@@ -2,6 +2,7 @@ using System.CommandLine;
 using KvStore.Cli.Backups;
 using KvStore.Cli.LocalCluster;
 using KvStore.Cli.Restoring;
+using KvStore.Data.Archives;
 using KvStore.Data.Backups;
 using KvStore.Storage;
 
@@ -20,12 +21,16 @@ internal sealed class UpRestoreOptions
     };
     private readonly Option<string?> _at = new("--at") { Description = "with --restore: a time of a continuous backup" };
     private readonly Option<bool> _yes = new("--yes") { Description = "with --restore: accept the backup's accounts" };
+    private readonly Option<bool> _quick = new("--quick")
+    {
+        Description = "with --restore: do not read the whole backup to find unfinished imports",
+    };
 
     /// <param name="command">kv up.</param>
     /// <param name="excluded">Its options for what a backup determines.</param>
     public void AddTo(Command command, params Option[] excluded)
     {
-        Option[] dependent = [_backup, _at, _yes];
+        Option[] dependent = [_backup, _at, _yes, _quick];
         foreach (var option in dependent.Prepend(_source)) command.Add(option);
         command.Validators.Add(result =>
         {
@@ -48,15 +53,7 @@ internal sealed class UpRestoreOptions
                 ExitCode.Failed,
                 $"{directory.Path} has a cluster; nothing was changed. Restore beside it with another --data and --port-offset, "
                 + $"or leave out --restore to {(known.IsRestoring ? "continue its restore" : "start it")}.");
-        var survey = await Survey(parsed, source, cancelled);
-        if (survey.Copies.Count > UpCommand.MaxNodes)
-            throw new CliException(
-                ExitCode.Failed,
-                $"the backup has {survey.Copies.Count} nodes, and a local cluster at most {UpCommand.MaxNodes}; "
-                + $"nothing was changed. Start an empty cluster, and run {Installation.Kv} restore.");
-        var cluster = LayoutOf(survey, ClusterLayout.New(survey.Copies.Count, portOffset, hasTls));
-        LocalPorts.RequireFree([.. cluster.Nodes], LocalPorts.StopOrMove);
-        var plan = survey.PlanAt(cluster.Nodes.Select(node => $"127.0.0.1:{node.RemotingPort}"));
+        var (survey, cluster, plan) = await Plan(parsed, source, portOffset, hasTls, cancelled);
         PhysicalPlanning.Show(survey, plan, Console.Error);
         if (!parsed.GetValue(_yes)) await PhysicalPlanning.ConfirmAccounts(survey, cancelled);
         directory.WriteNodeFiles(cluster);
@@ -66,15 +63,32 @@ internal sealed class UpRestoreOptions
         return cluster;
     }
 
-    private static ClusterLayout LayoutOf(PhysicalSurvey survey, ClusterLayout empty)
+    /// <summary>Says, once the nodes run, what the backup had only in part.</summary>
+    public static void ReportUnfinished(IReadOnlyList<string> warnings)
     {
+        foreach (var warning in warnings) HttpVerb.Remark($"warning: {warning}");
+        if (warnings.Count > 0)
+            HttpVerb.Remark(
+                "the cluster is restored and running, but its data is incomplete. Follow the warnings, "
+                + "or restore another --at or --backup into an empty --data.");
+    }
+
+    private static ClusterLayout LayoutOf(PhysicalSurvey survey, int portOffset, bool hasTls)
+    {
+        if (survey.Copies.Count > UpCommand.MaxNodes)
+            throw new CliException(
+                ExitCode.Failed,
+                $"the backup has {survey.Copies.Count} nodes, and a local cluster at most {UpCommand.MaxNodes}; "
+                + $"nothing was changed. Start an empty cluster, and run {Installation.Kv} restore.");
+        var empty = ClusterLayout.New(survey.Copies.Count, portOffset, hasTls);
         var ring = survey.Saved;
         var nodes = empty.Nodes.Zip(
             survey.Members, (node, member) => node with { Id = $"{member.Id}", Site = ring.HasSites ? member.Rack : null });
         return empty with { Nodes = [.. nodes], Sites = ring.HasSites ? [.. ring.Sites] : null, IsRestoring = true };
     }
 
-    private async Task<PhysicalSurvey> Survey(ParseResult parsed, string source, CancellationToken cancelled)
+    private async Task<(PhysicalSurvey, ClusterLayout, PhysicalPlan)> Plan(
+        ParseResult parsed, string source, int portOffset, bool hasTls, CancellationToken cancelled)
     {
         DateTimeOffset? at =
             parsed.GetValue(_at) is { } text ? TimeText.Parse(text, DateTimeOffset.UtcNow, TimeZoneInfo.Local) : null;
@@ -82,7 +96,13 @@ internal sealed class UpRestoreOptions
         {
             var folder = Destinations.Open(source, cancelled);
             var cut = RequestedCut.Of(folder, parsed.GetValue(_backup), at, acceptsRisk: false);
-            return await PhysicalPlanning.Survey(folder, cut, scratchParent: null, cancelled);
+            var survey = await PhysicalPlanning.Survey(folder, cut, scratchParent: null, cancelled);
+            var cluster = LayoutOf(survey, portOffset, hasTls);
+            LocalPorts.RequireFree([.. cluster.Nodes], LocalPorts.StopOrMove);
+            var plan = survey.PlanAt(cluster.Nodes.Select(node => $"127.0.0.1:{node.RemotingPort}"));
+            if (!parsed.GetValue(_quick))
+                plan = await PhysicalPlanning.WithUnfinished(plan, folder, cut, scratchParent: null, cancelled);
+            return (survey, cluster, plan);
         }
         catch (BackupException problem)
         {

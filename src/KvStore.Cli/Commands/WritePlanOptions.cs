@@ -3,6 +3,7 @@ using System.Text.RegularExpressions;
 using KvStore.Cli.Output;
 using KvStore.Cli.Restoring;
 using KvStore.Core.Placement;
+using KvStore.Data.Archives;
 using KvStore.Wire;
 
 namespace KvStore.Cli.Commands;
@@ -20,12 +21,18 @@ internal sealed partial class WritePlanOptions
         Description = "with --write-plan: a new node's remoting HOST:PORT, once for each (default: the former addresses)",
     };
 
+    public Option<bool> Quick { get; } = new("--quick")
+    {
+        Description = "with --write-plan: do not read the whole backup to find unfinished imports",
+    };
+
     public bool IsGiven(ParseResult parsed) => parsed.GetValue(PlanFile) is not null;
 
     /// <summary>Returns the mistake in these options, or null.</summary>
     public string? ProblemIn(ParseResult parsed)
     {
         var addresses = parsed.GetValue(Addresses)!;
+        if (parsed.GetValue(Quick) && !IsGiven(parsed)) return "--quick needs --write-plan.";
         if (parsed.GetValue(PlanFile) is not { } file) return addresses.Length > 0 ? "--address needs --write-plan." : null;
         if (file.Length == 0) return "--write-plan needs the name of a file.";
 
@@ -36,8 +43,8 @@ internal sealed partial class WritePlanOptions
         return areDistinct ? null : "Each --address must be different.";
     }
 
-    public async Task<int> Run(
-        ParseResult parsed, PhysicalSurvey survey, RestoreRequest request, bool wantsJson, CancellationToken cancelled)
+    /// <exception cref="CliException">The number of addresses is wrong.</exception>
+    public string[] AddressesFor(ParseResult parsed, PhysicalSurvey survey)
     {
         var former = survey.Members.Select(member => member.Address).ToArray();
         var addresses = parsed.GetValue(Addresses) is [_, ..] given ? given : former;
@@ -46,7 +53,13 @@ internal sealed partial class WritePlanOptions
                 ExitCode.Failed,
                 $"the backup has {ProgressLine.Count(former.Length, "node")}; nothing was changed. "
                 + $"Give one --address for each, in this order: {string.Join(", ", former)}. Nodes can join or leave later.");
-        var plan = survey.PlanAt(addresses);
+        return addresses;
+    }
+
+    public async Task<int> Run(
+        ParseResult parsed, PhysicalSurvey survey, PhysicalPlan plan, RestoreRequest request, bool wantsJson,
+        CancellationToken cancelled)
+    {
         PhysicalPlanning.Show(survey, plan, wantsJson ? Console.Error : Console.Out);
         var file = parsed.GetValue(PlanFile)!;
         if (!request.IsDryRun)
@@ -57,6 +70,10 @@ internal sealed partial class WritePlanOptions
         var message = request.IsDryRun
             ? "nothing was changed (--dry-run)"
             : $"wrote {file}. Start each node with an empty data directory, and with this file as kv-store.restore.plan";
+        var isIncomplete = !request.IsDryRun && plan.Unfinished.Count > 0;
+        if (isIncomplete)
+            message += ". The restored data will be incomplete: follow the warnings, or choose another --at or --backup";
+        var ring = WireCodec.DecodeRing(plan.Ring);
         if (!wantsJson) Console.WriteLine(message);
         else
             Json.Write(new
@@ -65,11 +82,11 @@ internal sealed partial class WritePlanOptions
                 outcome = request.IsDryRun ? "planned" : "done",
                 message,
                 backup = PhysicalPlanning.NameOf(survey.Cut),
-                cluster = $"{WireCodec.DecodeRing(plan.Ring).Cluster}",
-                nodes = survey.Members.Zip(addresses, (member, address) => new { node_id = $"{member.Id}", address }),
-                warnings = survey.Warnings,
+                cluster = $"{ring.Cluster}",
+                nodes = survey.Members.Select(one => new { node_id = $"{one.Id}", address = ring.Member(one.Id)!.Address }),
+                warnings = survey.Warnings.Concat(plan.Unfinished),
             });
-        return ExitCode.Done;
+        return isIncomplete ? ExitCode.Unknown : ExitCode.Done;
     }
 
     private static bool IsAddress(string text) =>

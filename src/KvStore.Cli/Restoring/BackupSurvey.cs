@@ -27,6 +27,8 @@ internal sealed class BackupSurvey(MergedBackup backup, RestoreSelection selecti
     /// <summary>The number of <see cref="Keys"/> of which the backup has only a part.</summary>
     public int Unfinished => _unfinished.Count;
 
+    public IEnumerable<BucketKey> UnfinishedKeys => _unfinished;
+
     /// <inheritdoc cref="MergedBackup.Expired"/>
     public long Expired { get; private set; }
 
@@ -65,9 +67,7 @@ internal sealed class BackupSurvey(MergedBackup backup, RestoreSelection selecti
         if (_oversized is not null) yield return $"{_oversized}. Such keys are left out.";
         foreach (var bucket in backup.WithForeignKeys)
             yield return $"the reserved bucket '{bucket}' has keys that the store did not write. They are left out.";
-        foreach (var key in _unfinished)
-            yield return $"the backup has only a part of the key {key.Key} of bucket '{key.Bucket}', which was being restored or "
-                + "imported. Once restored, it gets TRYAGAIN until you import it, restore it from another backup, or delete it.";
+        foreach (var key in _unfinished) yield return UnfinishedData.OfKey(key);
         foreach (var table in Tables.WithStreams)
             yield return $"the stream of table {table} is not restored. If the table has none afterwards, use UpdateTable.";
     }

@@ -3,6 +3,7 @@ using KvStore.Core.Calls;
 using KvStore.Core.Causality;
 using KvStore.Core.Decisions;
 using KvStore.Core.Identity;
+using KvStore.Core.Objects;
 using KvStore.Core.PartitionLogs;
 using KvStore.Core.Placement;
 using KvStore.Core.Restoring;
@@ -43,6 +44,11 @@ internal sealed class MergedBackup(SavedCluster saved, RestoreSelection selectio
         var (merge, keys) = ReadMerged(part);
         return (merge, selection.DropsExpiry ? keys.Select(key => ExpiryRemoval.Apply(key, wallMilliseconds)) : keys);
     }
+
+    /// <summary>Whether any copy of an available bucket's part has an unfinished collection. Cheaper than a merge.</summary>
+    /// <exception cref="DamagedCopyException">A copy is corrupt.</exception>
+    public bool HasUnfinishedCopy(BackupPart part) => CopiesOf(part).SelectMany(copy => copy.States(part, selection.Takes))
+        .Any(static state => ObjectView.HeadOf(state.Held) is { } head && RestoredPart.IsUnfinished(head.Request));
 
     /// <summary>Returns the sorted rows of a part. They belong to the bucket as a whole, and to no selected key.</summary>
     /// <exception cref="DamagedCopyException">A copy is corrupt. Also thrown during enumeration.</exception>

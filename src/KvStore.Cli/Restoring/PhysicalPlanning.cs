@@ -1,6 +1,7 @@
 using KvStore.Cli.Backups;
 using KvStore.Cli.Commands;
 using KvStore.Cli.Output;
+using KvStore.Core.Identity;
 using KvStore.Data.Archives;
 using KvStore.Data.Backups;
 using KvStore.Storage;
@@ -9,7 +10,7 @@ using KvStore.Wire;
 
 namespace KvStore.Cli.Restoring;
 
-/// <summary>The steps that kv up --restore and kv restore --write-plan share: survey, show, confirm and save.</summary>
+/// <summary>The steps that kv up --restore and kv restore --write-plan share: survey, check, show, confirm and save.</summary>
 internal static class PhysicalPlanning
 {
     public static async Task<PhysicalSurvey> Survey(
@@ -18,6 +19,34 @@ internal static class PhysicalPlanning
         using var scratch = folder.IsLocal ? null : new ScratchDirectory(scratchParent ?? Path.GetTempPath());
         var place = scratch is null ? null : new ReplayOptions(RealFileSystem.Instance, scratch.Location);
         return await PhysicalSurvey.Run(folder, cut, place, cancelled);
+    }
+
+    /// <summary>Reads the whole backup, and adds what it has only in part to the plan.</summary>
+    public static async Task<PhysicalPlan> WithUnfinished(
+        PhysicalPlan plan, BackupFolder folder, ChosenCut cut, string? scratchParent, CancellationToken cancelled)
+    {
+        try
+        {
+            using var scratch = ScratchReplay.DirectoryFor(folder, cut, scratchParent);
+            using var saved = await ScratchReplay.Run(folder, cut, scratch, cancelled);
+            using var progress = new ProgressLine();
+            return plan with { Unfinished = UnfinishedData.Find(saved, ShowProgress, cancelled) };
+
+            void ShowProgress(PartitionId partition)
+            {
+                if (!progress.IsDue) return;
+                var count = saved.Manifest.Ring.PartitionCount;
+                progress.Show($"looking for unfinished imports (--quick skips it): {partition.Value + 1} of {count} partitions");
+            }
+        }
+        catch (Exception problem) when (problem is StorageException or CliException)
+        {
+            var cause = problem.Message.Split(" Nothing was changed.")[0].TrimEnd('.');
+            throw new CliException(
+                ExitCode.Failed,
+                $"the backup cannot be checked for unfinished imports: {cause}. Nothing was changed. "
+                + "Make room for temporary files in a writable TMPDIR, or add --quick to skip the check.");
+        }
     }
 
     public static string NameOf(ChosenCut cut) => cut.At is { } time ? TimeText.Exact(time) : cut.Plan.Manifest.Name;
@@ -30,7 +59,7 @@ internal static class PhysicalPlanning
         foreach (var (member, copy) in survey.Members.Zip(survey.Copies))
             nodes.Add($"{member.Id}", member.Rack, member.Address, ring.Member(member.Id)!.Address, ByteSize.Text(copy.Bytes));
         nodes.Write(output);
-        foreach (var warning in survey.Warnings) HttpVerb.Remark($"warning: {warning}");
+        foreach (var warning in survey.Warnings.Concat(plan.Unfinished)) HttpVerb.Remark($"warning: {warning}");
         if (ring.Accounts.IsEmpty) return;
         var accounts = new TextTable("account", "enabled", "passwords", "access keys", "certificate names");
         foreach (var account in ring.Accounts.All)
@@ -46,6 +75,19 @@ internal static class PhysicalPlanning
     /// <exception cref="CliException">The backup has accounts, and the user has declined.</exception>
     public static Task ConfirmAccounts(PhysicalSurvey survey, CancellationToken cancelled) =>
         survey.Saved.Accounts.IsEmpty ? Task.CompletedTask : Confirmation.Require(cancelled);
+
+    /// <summary>Returns the warnings of a saved plan. A missing or damaged plan is left to the nodes, which report it.</summary>
+    public static IReadOnlyList<string> UnfinishedIn(string path)
+    {
+        try
+        {
+            return ManifestFile.ReadPlan(path, File.ReadAllBytes(path)).Unfinished;
+        }
+        catch (Exception problem) when (problem is IOException or BackupException)
+        {
+            return [];
+        }
+    }
 
     /// <summary>Writes a new file that only its owner can read, because the ring has the password hashes.</summary>
     public static void Save(PhysicalPlan plan, string path)

@@ -7,7 +7,6 @@ using KvStore.Core.Buckets;
 using KvStore.Core.Identity;
 using KvStore.Core.Placement;
 using KvStore.Data.Backups;
-using KvStore.Tables.Definitions;
 
 namespace KvStore.Cli.Restoring;
 
@@ -99,17 +98,15 @@ internal sealed class RestoreRun(SavedCluster saved, TargetCluster target, Resto
         var outcomes = await WriteOrExplain(plan, parts, backup, survey);
         var exitCode = await accounts.Run();
         report.Done(outcomes, Stopwatch.GetElapsedTime(began));
-        var isIncomplete = ReportUnfinishedTables(survey.Tables) || survey.Unfinished > 0;
+        var isIncomplete = ReportUnfinishedTablesAndJournals(survey) || survey.Unfinished > 0;
         return isIncomplete ? ExitCode.Unknown : exitCode;
     }
 
-    private static bool ReportUnfinishedTables(SavedTables tables)
+    private static bool ReportUnfinishedTablesAndJournals(BackupSurvey survey)
     {
-        var unfinished = tables.Definitions.Where(table => table.Status == TableStatus.Creating).ToList();
-        foreach (var table in unfinished)
-            HttpVerb.Remark(
-                $"warning: table '{table.Name}' was being imported or restored at the time of the backup, so it lacks items and "
-                + "stays CREATING. Repeat that import with --restart, or delete the table.");
+        var journals = survey.Journals.Values.Select(journal => journal.Unfinished).OfType<string>();
+        var unfinished = UnfinishedData.OfTables(survey.Tables).Concat(journals).ToList();
+        foreach (var warning in unfinished) HttpVerb.Remark($"warning: {warning}");
         return unfinished.Count > 0;
     }
 

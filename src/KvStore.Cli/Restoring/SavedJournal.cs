@@ -40,6 +40,9 @@ internal sealed class SavedJournal(BucketName source, BucketName bucket)
     /// <summary>The plan, as a phrase whose subject is the bucket.</summary>
     public string Action { get; private set; } = "";
 
+    /// <summary>A warning if the plan is to write a journal that applications cannot open; otherwise null.</summary>
+    public string? Unfinished => IsWritten ? UnfinishedData.OfJournal(bucket, Layout) : null;
+
     /// <summary>Returns the layout if a key is a journal's marker.</summary>
     public static JournalLayout? LayoutIn(RestoredKey key) =>
         key is { Version: > 0, Values: [var value] } && key.Key == JournalLayout.MarkerKey

@@ -8,4 +8,8 @@ namespace KvStore.Data.Archives;
 /// <param name="Stamp">The cut.</param>
 /// <param name="Ring">The first ring of the restored cluster, encoded as on the wire.</param>
 /// <param name="Nodes">The files of each member that has a copy.</param>
-internal sealed record PhysicalPlan(string Source, long Stamp, byte[] Ring, IReadOnlyList<NodeHistory> Nodes);
+internal sealed record PhysicalPlan(string Source, long Stamp, byte[] Ring, IReadOnlyList<NodeHistory> Nodes)
+{
+    /// <summary>A warning for each collection, table and journal of which the cut has only a part.</summary>
+    public IReadOnlyList<string> Unfinished { get; init; } = [];
+}

@@ -62,7 +62,7 @@ internal sealed class ScaleCluster(ScalePlan plan, string directory) : IDisposab
     public void StartEmpty() => Kv("up", "--nodes", $"{Nodes}", "--port-offset", $"{plan.PortOffset}", "--detach");
 
     public void StartFrom(string backups) =>
-        Kv("up", "--detach", "--restore", backups, "--yes", "--port-offset", $"{plan.PortOffset}");
+        Kv("up", "--detach", "--restore", backups, "--yes", "--quick", "--port-offset", $"{plan.PortOffset}");
 
     /// <summary>Starts the nodes, and returns the seconds until each has served a read.</summary>
     public double Restore(string backups)

@@ -2,7 +2,9 @@ using System.Text;
 using KvStore.Cli.Restoring;
 using KvStore.Core.Calls;
 using KvStore.Core.Identity;
+using KvStore.Core.Journals;
 using KvStore.Core.Objects;
+using KvStore.Data.Backups;
 using KvStore.Tables.Definitions;
 using KvStore.Tables.Restoring;
 using KvStore.Tables.Values;
@@ -106,15 +108,67 @@ public sealed class UnfinishedRestoreSpec
         await node.Kv($"import {node.PathOf("items.jsonl")} --into orders --partition-key id:S");
         await node.Kv($"backup {node.PathOf("backups")}");
         using var target = await node.AsTarget();
-        var key = new KeySchema(new KeyAttribute("id", AttributeType.S), Sort: null);
-        var begun = new TableDefinition(0, "copy", key) { Status = TableStatus.Creating };
-        await target.Write(new ItemBatch(begun, ItemBatchMode.Keep, []), CancellationToken.None);
+        await BeginTable(target);
         var export = $"export {node.PathOf("copy.jsonl")} --table copy --restart";
 
         await node.Refuses(export, "table copy is still being imported or restored");
 
         await node.Says($"restore {node.PathOf("backups")} --table orders --as copy --merge --yes", "1 restored");
         await node.Says(export, "1 item");
+    }
+
+    [Theory]
+    [InlineData("siblings")]
+    [InlineData("strong")]
+    public async Task The_plan_of_a_physical_restore_names_what_is_unfinished_in_the_backup(string policy)
+    {
+        await using var node = await CommandNode.Start(policy);
+        using var target = await node.AsTarget();
+        await target.Write(BucketName.Default, Part(policy, "whole", "a", isFirst: true, isLast: false), default);
+        await target.Write(BucketName.Default, Part(policy, "whole", "b", isFirst: false, isLast: true), default);
+        await node.Kv($"backup {node.PathOf("before")}");
+        await target.Write(BucketName.Default, Part(policy, "tags", "a", isFirst: true, isLast: false), default);
+        await BeginTable(target);
+        await BeginJournal(node);
+        await node.Kv($"backup {node.PathOf("during")}");
+
+        await node.Kv(Planning("before", "whole.json"));
+        var planned = await node.Kv(Planning("during", "plan.json"), ExitCode.Unknown);
+
+        Assert.Contains("only a part of the key tags", planned, StringComparison.Ordinal);
+        Assert.Contains("table 'copy' was being imported", planned, StringComparison.Ordinal);
+        Assert.Contains("journal in bucket 'events' was being imported", planned, StringComparison.Ordinal);
+        var plan = ManifestFile.ReadPlan("plan", await File.ReadAllBytesAsync(node.PathOf("plan.json")));
+        Assert.Equal(3, plan.Unfinished.Count);
+        await node.Says($"{Planning("during", "quick.json")} --quick", "wrote");
+
+        string Planning(string backup, string file) => $"restore {node.PathOf(backup)} --write-plan {node.PathOf(file)} --yes";
+    }
+
+    [Fact]
+    public async Task A_restore_reports_a_journal_whose_import_was_not_finished()
+    {
+        await using var node = await CommandNode.Start();
+        await BeginJournal(node);
+        await node.Kv($"backup {node.PathOf("backups")}");
+
+        var restore = await node.Kv($"restore {node.PathOf("backups")} --bucket events --as copy --yes", ExitCode.Unknown);
+
+        Assert.Contains("journal in bucket 'copy' was being imported", restore, StringComparison.Ordinal);
+    }
+
+    private static Task<OutcomeCounts> BeginTable(TargetCluster target)
+    {
+        var key = new KeySchema(new KeyAttribute("id", AttributeType.S), Sort: null);
+        var begun = new TableDefinition(0, "copy", key) { Status = TableStatus.Creating };
+        return target.Write(new ItemBatch(begun, ItemBatchMode.Keep, []), CancellationToken.None);
+    }
+
+    private static async Task BeginJournal(CommandNode node)
+    {
+        await node.Kv("bucket create events --policy strong");
+        var marker = Encoding.UTF8.GetString(new JournalLayout(4, true) { Importing = 7 }.Encode());
+        Assert.Equal("+OK", node.Send("events", "SET", Encoding.UTF8.GetString(JournalLayout.MarkerKey.Span), marker));
     }
 
     private static RestoreBatch Part(string policy, string key, string member, bool isFirst, bool isLast)

@@ -57,6 +57,24 @@ public sealed class PhysicalRestoreSpec
     }
 
     [Fact]
+    public async Task Kv_up_exits_with_4_once_if_the_backup_has_an_unfinished_import()
+    {
+        await using var original = await RealCluster.Up(1, Ports, "--policy", "strong");
+        var backups = Path.Combine(original.Folder, "backups");
+        await original.Redis(1, "SET", "fruit", "apple");
+        await original.Redis(1, "SET", "akka-persistence-journal", "format=1 slices=4 all-events=on importing=7");
+        (await original.Kv("backup", backups)).EnsureSuccess("kv backup");
+        await using var restored = new RealCluster(1, OtherPorts);
+
+        var up = await restored.Kv("up", "--restore", backups, "--port-offset", $"{OtherPorts}", "--detach");
+
+        Assert.Equal(4, up.ExitCode);
+        Assert.Matches("(?s)journal in bucket 'default' was being imported.*restored and running", up.Errors);
+        Assert.Equal("apple", await restored.Redis(1, "GET", "fruit"));
+        await restored.Up();
+    }
+
+    [Fact]
     public async Task Nodes_with_their_former_settings_start_from_a_plan_as_another_cluster_and_remove_the_node_without_a_copy()
     {
         await using var cluster = await NodeGroup.Up(3, Ports, Settings);
