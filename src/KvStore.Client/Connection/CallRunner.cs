@@ -122,6 +122,7 @@ internal sealed class CallRunner(
     private void Send(PendingCall pending, RunEffect.Send send)
     {
         var request = pending.Call.RequestOf(pending.Id, send.Budget, pending.Run.MayBeApplied);
+        if (pending.Call is KeyCall) request = RelativeExpiry.Postponed(request, timer.Now - pending.Began);
         if (request is ClientProtocol.RunCommand command)
         {
             while (!_calls.ContainsKey(new RequestId(CommandSession, _settled + 1))) _settled++;

@@ -49,6 +49,9 @@ public sealed class PausedExpirySpec
         var value = "new"u8.ToArray();
         var life = 10 * Second;
         await client.GetTimeAsync();
+
+        // A partition's first write needs an election, which is not part of the pause.
+        await cluster.Ask(bucket, $"SET {Key} old");
         await cluster.Ask(bucket, $"DEL {Key}");
 
         await AssertWholeLife(world, cluster, bucket, async () =>

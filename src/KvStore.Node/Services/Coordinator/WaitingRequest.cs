@@ -1,5 +1,6 @@
 using Akka.Actor;
 using Akka.Event;
+using KvStore.Client.Requests;
 using KvStore.Core.Buckets;
 using KvStore.Core.PartitionLogs;
 using KvStore.Core.Placement;
@@ -76,24 +77,10 @@ internal sealed class WaitingRequest : ReceiveActor, IWithTimers
         if (_awaitsPause || _context.Ring.Pauses(_request.Key.Bucket)) return;
         var waited = Now - _began;
         var rest = Times.Longest(_request.Budget - waited, TimeSpan.Zero);
-        var resumed = _envelope with { Request = DelayedBy(waited) };
+        var resumed = _envelope with { Request = RelativeExpiry.Postponed(_request, waited) };
         if (IsForFormerPolicy()) _envelope.Reply(PolicyChanged());
         else Context.Parent.Tell(new Resumed(resumed, rest) { NeedsPass = _pause is not null });
         Context.Stop(Self);
-    }
-
-    /// <summary>A time to live begins when the write may run. The value could otherwise expire before it is stored.</summary>
-    private ClientProtocol.IClientRequest DelayedBy(TimeSpan waited)
-    {
-        return _request switch
-        {
-            ClientProtocol.Put { HasRelativeExpiry: true } put => put with { ExpiresAt = Later(put.ExpiresAt) },
-            ClientProtocol.StrongKeyRequest { HasRelativeExpiry: true, Command: var write } strong =>
-                strong with { Command = write with { ExpiresAt = Later(write.ExpiresAt) } },
-            _ => _request,
-        };
-
-        long Later(long time) => time + Math.Min((long)waited.TotalMilliseconds, long.MaxValue - time);
     }
 
     /// <summary>A command runs under any policy, but the sender of a plain write has chosen its form for the old one.</summary>
