@@ -28,7 +28,7 @@ internal static class Program
         var ending = new FailureOutput(FailureOutput.WantsJson(args));
         try
         {
-            var parsed = root.Parse(WithHelp(args));
+            var parsed = root.Parse(WithHelp(args), TypedLine.Literally);
             if (parsed.Action is ParseErrorAction) return ending.Say(ExitCode.Usage, UsageError.Of(parsed));
             var invocation = new InvocationConfiguration { EnableDefaultExceptionHandler = false };
             // In the console, Ctrl-C cancels only the running command. The demo handles signals itself, to clean up.
