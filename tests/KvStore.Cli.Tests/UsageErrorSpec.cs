@@ -19,6 +19,8 @@ public sealed class UsageErrorSpec
     [InlineData("up --nodes 3.5", "--nodes must be 1 to 20.", " up --help")]
     [InlineData("up --port-offset x", "--port-offset must be 0 to 50000.", " up --help")]
     [InlineData("down now", "Unrecognized command or argument 'now'.", " down --help")]
+    [InlineData("put caf\uFFFD v", "an argument is not valid UTF-8. Give such a key with --hex", " put --help")]
+    [InlineData("export --match caf\uFFFD*", "an argument is not valid UTF-8.", " export --help")]
     public async Task The_error_names_the_mistake_and_the_help(string line, string words, string help)
     {
         var (code, output, errors) = await JsonOutputSpec.Kv(line.Split(' '));

@@ -31,9 +31,15 @@ internal static class UsageError
     public static string Of(ParseResult parsed)
     {
         var command = parsed.CommandResult.Command;
-        var help = command == parsed.RootCommandResult.Command ? "--help" : $"{HelpExamples.PathOf(command)} --help";
         var problem = UnknownName(command, parsed) ?? MissingCommand(command, parsed)
             ?? string.Join(' ', parsed.Errors.Select(error => error.Message));
+        return Of(parsed, problem);
+    }
+
+    public static string Of(ParseResult parsed, string problem)
+    {
+        var command = parsed.CommandResult.Command;
+        var help = command == parsed.RootCommandResult.Command ? "--help" : $"{HelpExamples.PathOf(command)} --help";
         return $"{problem} Nothing was done. See {Installation.Kv} {help}.";
     }
 
