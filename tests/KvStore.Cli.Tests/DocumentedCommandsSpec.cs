@@ -2,6 +2,7 @@ using System.CommandLine;
 using System.Runtime.CompilerServices;
 using System.Text.RegularExpressions;
 using KvStore.Cli.Commands;
+using KvStore.Cli.Help;
 
 namespace KvStore.Cli;
 
@@ -19,7 +20,9 @@ public sealed partial class DocumentedCommandsSpec
         Assert.True(shown.Count > 80, $"{shown.Count} are too few to be all");
         var wrong = (
             from command in shown
-            let errors = kv.Parse(command.Line).Errors.Select(error => error.Message).Where(IsWrong).ToList()
+            let parsed = kv.Parse(command.Line, TypedLine.Literally)
+            let problems = parsed.Errors.Select(error => error.Message).Append(TypedLine.MistakeIn(parsed))
+            let errors = problems.OfType<string>().Where(IsWrong).ToList()
             where errors.Count > 0
             select $"{command.Page}: kv {command.Line}: {string.Join(' ', errors)}").ToList();
         Assert.True(wrong.Count == 0, string.Join('\n', wrong));

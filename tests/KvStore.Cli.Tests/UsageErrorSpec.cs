@@ -21,6 +21,13 @@ public sealed class UsageErrorSpec
     [InlineData("down now", "Unrecognized command or argument 'now'.", " down --help")]
     [InlineData("put caf\uFFFD v", "an argument is not valid UTF-8. Give such a key with --hex", " put --help")]
     [InlineData("export --match caf\uFFFD*", "an argument is not valid UTF-8.", " export --help")]
+    [InlineData("put k --if-absnt", "there is no option '--if-absnt'. Did you mean --if-absent? If it is meant", " put --help")]
+    [InlineData("backup --folow", "there is no option '--folow'. Did you mean --follow?", " backup --help")]
+    [InlineData("put k -h", "'-h' shows the help only without arguments.", " put --help")]
+    [InlineData("bucket create --sloppy off", "--sloppy must be true or false, not 'off'.", " bucket create --help")]
+    [InlineData("account create --manage-tables no", "--manage-tables must be true or false", " account create --help")]
+    [InlineData("put k v --ttl 1,5", "--ttl must be a number without a comma", " put --help")]
+    [InlineData("get k --timeout 0,5", "--timeout must be a number without a comma", " get --help")]
     public async Task The_error_names_the_mistake_and_the_help(string line, string words, string help)
     {
         var (code, output, errors) = await JsonOutputSpec.Kv(line.Split(' '));

@@ -42,6 +42,10 @@ internal static class ConsoleCommand
     private static async Task<int> Run(string[] words, string? data, bool wantsJson, CancellationToken cancelled)
     {
         var isNamed = words.Length > 0 && IsPlace(words[0]);
+        if (isNamed && ClusterOptions.HasCredentials(words[0]))
+            throw new CliException(
+                ExitCode.Usage,
+                $"the address must not include a user or a password; nothing was done. Set KV_USER and {PasswordVariable}.");
         var directory = ClusterDirectory.At(data);
         var local = isNamed ? null : FirstNodeOf(directory);
         var place = local is null ? words[0] : $"127.0.0.1:{local.ConsolePort}";

@@ -11,7 +11,8 @@ internal sealed class HelpWithExamples(HelpAction usual) : SynchronousCommandLin
 
     public static Option Option()
     {
-        var option = new HelpOption();
+        // The default aliases include /h and /?, which can be keys, values and paths.
+        var option = new HelpOption("--help", "-h", "-?");
         option.Action = new HelpWithExamples((HelpAction)option.Action!);
         return option;
     }

@@ -43,15 +43,17 @@ internal static class UsageError
         return $"{problem} Nothing was done. See {Installation.Kv} {help}.";
     }
 
+    public static string UnknownOption(Command command, string word)
+    {
+        var option = word.Split('=')[0];
+        return $"there is no option '{option}'.{Suggestion(option, command.Options)}";
+    }
+
     /// <summary>Describes the first word that is not understood, if it should have been a command or an option.</summary>
     private static string? UnknownName(Command command, ParseResult parsed)
     {
         if (parsed.UnmatchedTokens is not [var word, ..]) return null;
-        if (word.StartsWith("--", StringComparison.Ordinal))
-        {
-            var option = word.Split('=')[0];
-            return $"there is no option '{option}'.{Suggestion(option, command.Options)}";
-        }
+        if (word.StartsWith("--", StringComparison.Ordinal)) return UnknownOption(command, word);
         return command.Subcommands.Count == 0 ? null : $"there is no command '{word}'.{Suggestion(word, command.Subcommands)}";
     }
 

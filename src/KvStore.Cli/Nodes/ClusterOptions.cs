@@ -8,6 +8,7 @@ namespace KvStore.Cli.Nodes;
 internal sealed class ClusterOptions
 {
     private const string NodeVariable = "KV_NODE";
+    private const string WithoutCredentials = "must not include a user or a password. Set KV_USER and KV_PASSWORD instead.";
 
     private readonly Option<string?> _node = new("--node")
     {
@@ -19,9 +20,14 @@ internal sealed class ClusterOptions
 
     public ClusterOptions() => _node.Validators.Add(result =>
     {
-        if (result.GetValueOrDefault<string?>() is { } text && PlaceOf(text) is null)
+        if (result.GetValueOrDefault<string?>() is not { } text) return;
+        if (HasCredentials(text)) result.AddError($"--node {WithoutCredentials}");
+        else if (PlaceOf(text) is null)
             result.AddError($"--node must be HOST:PORT, with the HTTP port of a node; '{text}' is not.");
     });
+
+    /// <summary>An error message must not repeat such an address.</summary>
+    public static bool HasCredentials(string address) => address.Contains('@', StringComparison.Ordinal);
 
     public void AddTo(Command command)
     {
@@ -48,6 +54,8 @@ internal sealed class ClusterOptions
     {
         var text = Environment.GetEnvironmentVariable(NodeVariable);
         if (string.IsNullOrEmpty(text)) return null;
+        if (HasCredentials(text))
+            throw new CliException(ExitCode.Usage, $"{NodeVariable} {WithoutCredentials} Nothing was done.");
         if (PlaceOf(text) is not null) return text;
         throw new CliException(
             ExitCode.Usage,

@@ -26,8 +26,6 @@ internal static class Suggestions
         var begun = line[..place].Split(' ')[^1];
         return root.Parse(line, TypedLine.Literally).GetCompletions(place).Select(found => found.InsertText ?? found.Label)
             // There are many options, so suggest them only after a hyphen.
-            .Where(text =>
-                text.StartsWith(begun, StringComparison.Ordinal) && text.StartsWith('-') == begun.StartsWith('-')
-                && text[0] != '/');
+            .Where(text => text.StartsWith(begun, StringComparison.Ordinal) && text.StartsWith('-') == begun.StartsWith('-'));
     }
 }
