@@ -43,11 +43,12 @@ internal static class DataCommands
                 var seen = TokenOf(parsed, unchanged);
                 var bytes = await ValueOf(parsed.GetValue(value)!, verbContext.Cancelled);
                 var life = TimeToLiveOf(parsed.GetValue(ttl));
-                var options = request.Put(name, parsed);
+                var options = new PutOptions { Bucket = RequestOptions.BucketOf(name, parsed) };
                 await using var client = await DataAccess.Connect(verbContext, request.Timeout(parsed));
                 options = options with { ExpiresAt = await client.GetTimeAsync(verbContext.Cancelled) + life, TimeToLive = life };
                 var strong = await StrongKeyVerbs.Find(client, options.Bucket);
                 var expected = StrongKeyVerbs.Version(strong, parsed.GetValue(version), seen);
+                options = options with { Quorum = await request.QuorumOf(parsed, client, options.Bucket) };
                 if (strong is null)
                 {
                     return await Write(verbContext, () =>
@@ -87,10 +88,11 @@ internal static class DataCommands
                 var key = KeyOf(name, parsed);
                 var token = TokenOf(parsed, context);
                 var seen = TokenOf(parsed, unchanged);
-                var options = request.Put(name, parsed);
+                var options = new PutOptions { Bucket = RequestOptions.BucketOf(name, parsed) };
                 await using var client = await DataAccess.Connect(verbContext, request.Timeout(parsed));
                 var strong = await StrongKeyVerbs.Find(client, options.Bucket);
                 var expected = StrongKeyVerbs.Version(strong, parsed.GetValue(version), seen);
+                options = options with { Quorum = await request.QuorumOf(parsed, client, options.Bucket) };
                 // The client would take an empty context for none, and delete a value that was written after the read.
                 if (strong is null && token is { IsNone: true }) seen = token;
                 if (seen is { } read)
@@ -116,7 +118,8 @@ internal static class DataCommands
                 var parsed = verbContext.Parsed;
                 var key = KeyOf(name, parsed);
                 await using var client = await DataAccess.Connect(verbContext, request.Timeout(parsed));
-                var options = request.Get(name, parsed);
+                var bucket = RequestOptions.BucketOf(name, parsed);
+                var options = new GetOptions { Bucket = bucket, Quorum = await request.QuorumOf(parsed, client, bucket) };
                 if (await StrongKeyVerbs.Find(client, options.Bucket) is { } strong)
                 {
                     StrongKeyVerbs.Refuse(strong, (Numbers, request.HasNumbers(parsed)));

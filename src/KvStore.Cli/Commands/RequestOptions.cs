@@ -34,14 +34,9 @@ internal sealed class RequestOptions(bool isRead)
         ? TimeSpan.FromSeconds(seconds)
         : throw new CliException(ExitCode.Usage, "--timeout must be more than 0 and at most 60 seconds. Nothing was done.");
 
-    public GetOptions Get(KeyNameArguments name, ParseResult parsed) =>
-        new() { Bucket = BucketOf(name, parsed), Quorum = QuorumOf(parsed) };
-
-    public PutOptions Put(KeyNameArguments name, ParseResult parsed) =>
-        new() { Bucket = BucketOf(name, parsed), Quorum = QuorumOf(parsed) };
-
     /// <summary>Returns whether the request overrides the bucket's quorum settings.</summary>
-    public bool HasNumbers(ParseResult parsed) => QuorumOf(parsed) is not null;
+    public bool HasNumbers(ParseResult parsed) =>
+        parsed.GetValue(_strict) || Array.Exists([_n, _needed, _primaries, _durable], one => parsed.GetResult(one) is not null);
 
     public static BucketName? BucketOf(KeyNameArguments name, ParseResult parsed)
     {
@@ -51,19 +46,29 @@ internal sealed class RequestOptions(bool isRead)
             : throw new CliException(ExitCode.Usage, $"{wrong} Nothing was done.");
     }
 
-    /// <summary>
-    /// Returns the requested quorum, or null to use the bucket's settings. An omitted R or W defaults to a majority of N.
-    /// </summary>
-    private Quorum? QuorumOf(ParseResult parsed)
+    /// <summary>Returns the requested quorum, or null if the node is to use the bucket's or report that there is none.</summary>
+    public async Task<Quorum?> QuorumOf(ParseResult parsed, KvClient client, BucketName? name)
     {
-        var (n, needed, primaries) = (parsed.GetValue(_n), parsed.GetValue(_needed), parsed.GetValue(_primaries));
-        var (durable, strict) = (isRead ? null : parsed.GetValue(_durable), parsed.GetValue(_strict));
-        if (n is null && needed is null && primaries is null && durable is null && !strict) return null;
-        var copies = n ?? Quorum.Default.N;
-        var majority = Math.Clamp(copies, 1, Quorum.MaxN) / 2 + 1;
-        var (r, w) = isRead ? (needed ?? majority, majority) : (majority, needed ?? majority);
-        var (pr, pw) = isRead ? (primaries ?? 0, 0) : (0, primaries ?? 0);
-        return Quorum.TryCreate(copies, r, w, pr, pw, durable ?? 0, sloppy: !strict, out var quorum, out var wrong)
+        if (!HasNumbers(parsed)) return null;
+        var bucket = (await client.GetRingAsync()).Buckets.Find(name ?? BucketName.Default);
+        return bucket is null ? null : Override(parsed, bucket.Quorum);
+    }
+
+    /// <summary>Omitted numbers are the bucket's, limited to a lower --n.</summary>
+    public Quorum Override(ParseResult parsed, Quorum bucket)
+    {
+        var n = parsed.GetValue(_n) ?? bucket.N;
+        var usual = bucket.Among(n);
+        var needed = parsed.GetValue(_needed);
+        var primaries = parsed.GetValue(_primaries);
+        var sloppy = usual.Sloppy && !parsed.GetValue(_strict);
+        var r = isRead ? needed : null;
+        var w = isRead ? null : needed;
+        var pr = isRead ? primaries : null;
+        var pw = isRead ? null : primaries;
+        var dw = isRead ? null : parsed.GetValue(_durable);
+        return Quorum.TryCreate(
+            n, r ?? usual.R, w ?? usual.W, pr ?? usual.PR, pw ?? usual.PW, dw ?? usual.DW, sloppy, out var quorum, out var wrong)
             ? quorum
             : throw new CliException(ExitCode.Usage, $"{wrong} Nothing was done.");
     }

@@ -8,7 +8,6 @@ using KvStore.Commands.Scripts;
 using KvStore.Core.Buckets;
 using KvStore.Core.Calls;
 using KvStore.Core.Causality;
-using KvStore.Core.Coordination;
 using KvStore.Core.Identity;
 using KvStore.Core.Journals;
 using KvStore.Core.Objects;
@@ -193,7 +192,7 @@ internal sealed class ClusterReader(KvClient client, RetryPolicy retries, Cancel
     /// <summary>Reads the key from primaries only, so that an empty fallback cannot make it appear absent.</summary>
     public Task<ReadResult> State(BucketDefinition bucket, Key key)
     {
-        var options = new GetOptions { Quorum = Quorum.Create(bucket.Quorum.N, bucket.Quorum.R, bucket.Quorum.W, sloppy: false) };
+        var options = new GetOptions { Quorum = bucket.Quorum.Strict };
         var call = new ReadCall(new BucketKey(bucket.Name, key), options, RequestTimeout) { WantsState = true };
         return retries.Until(() => client.Send(call, cancelled), read => read.Status == ReadStatus.WrongType ? "" : read.Problem);
     }
