@@ -88,31 +88,60 @@ public sealed partial class KvClient
         BucketKey key, int count, ReadOnlyMemory<byte>? after, CancellationToken cancelled) =>
         Invoke(key, MemberPage.Ask(key.Key, count, after), MemberPage.Read, cancelled);
 
-    /// <summary>Enumerates all pages of an object. The caller may supply the first page if it has already read it.</summary>
+    /// <summary>Enumerates all pages of an object. A member that exists throughout is on exactly one of them.</summary>
     internal async IAsyncEnumerable<IReadOnlyList<Member>> PagesOf(
-        BucketKey key, ObjectType type, MemberPage? first, [EnumeratorCancellation] CancellationToken cancelled)
+        BucketKey key, ObjectType type, [EnumeratorCancellation] CancellationToken cancelled)
     {
-        var page = first ?? (await ReadMembers(key, PageSize, after: null, cancelled)).Read();
+        if ((await ReadMembers(key, PageSize, after: null, cancelled)).Read() is not { } first) yield break;
+
+        // Only a list renames members, when it moves them. Below version 7, every write would count as a move.
+        var level = (await RequireRing(isFresh: false, cancelled)).Level;
+        var noticesMoves = type == ObjectType.List && Version7.PagesHaveIds(level);
+        var pages = noticesMoves ? CheckedPagesOf(key, type, first, mayVanish: true, cancelled)
+            : PagesFrom(key, type, first, cancelled);
+        await foreach (var page in pages) yield return page;
+    }
+
+    /// <summary>Enumerates all pages, and then throws if they may be of several objects, or of a reordered one.</summary>
+    /// <param name="key">The key.</param>
+    /// <param name="type">The object's type.</param>
+    /// <param name="first">The first page. It is read again, after the object's id, unless it is the only one.</param>
+    /// <param name="mayVanish">Whether it is no error if the key is gone in the end.</param>
+    /// <param name="cancelled">Cancels the enumeration.</param>
+    internal async IAsyncEnumerable<IReadOnlyList<Member>> CheckedPagesOf(
+        BucketKey key, ObjectType type, MemberPage first, bool mayVanish, [EnumeratorCancellation] CancellationToken cancelled)
+    {
+        if (first.Next is null)
+        {
+            yield return MembersOf(first, type);
+            yield break;
+        }
+        var level = (await RequireRing(isFresh: false, cancelled)).Level;
+        var id = await ReadId();
+        var again = (await ReadMembers(key, PageSize, after: null, cancelled)).Read();
+        await foreach (var page in PagesFrom(key, type, again, cancelled)) yield return page;
+        var isSame = again is not null && await ReadId() == id;
+        if (isSame) yield break;
+        var isGone = (await ReadMembers(key, count: 0, after: null, cancelled)).Read() is null;
+        if (isGone && mayVanish) yield break;
+        throw new KvReadException(
+            $"The {type.Noun()} was {(isGone ? "removed" : "replaced or reordered")} while it was read. "
+            + "Nothing was changed. Read it again.")
+        {
+            Status = ObjectStatus.NotDone,
+        };
+
+        async Task<ulong> ReadId() =>
+            CollectionRead.IdOf(key.Key, level, (await Invoke(key, CollectionRead.AskId(key.Key, level), cancelled)).Read());
+    }
+
+    private async IAsyncEnumerable<IReadOnlyList<Member>> PagesFrom(
+        BucketKey key, ObjectType type, MemberPage? page, [EnumeratorCancellation] CancellationToken cancelled)
+    {
         while (page is not null)
         {
             yield return MembersOf(page, type);
             page = page.Next is null ? null : (await ReadMembers(key, PageSize, page.Next, cancelled)).Read();
-        }
-    }
-
-    /// <summary>Enumerates the pages of a sorted set by ascending score.</summary>
-    internal async IAsyncEnumerable<IReadOnlyList<Member>> PagesByScore(
-        BucketKey key, [EnumeratorCancellation] CancellationToken cancelled)
-    {
-        var request = MemberPage.Ask(key.Key, PageSize, PageOrder.Lowest, index: 0);
-        while ((await Invoke(key, request, MemberPage.Read, cancelled)).Read() is { } page)
-        {
-            yield return MembersOf(page, ObjectType.SortedSet);
-            if (page.Next is null) yield break;
-            var ring = await RequireRing(isFresh: false, cancelled);
-            request = Version7.PagesAfterMembers(ring.Level)
-                ? MemberPage.AskAfter(key.Key, PageSize, PageOrder.Lowest, page.Members[^1])
-                : MemberPage.Ask(key.Key, PageSize, PageOrder.Lowest, page.NextIndex);
         }
     }
 

@@ -64,7 +64,9 @@ public sealed class KvList : KvObject, IKvList
     /// <summary>
     /// Enumerates all elements in order, page by page. An element that exists throughout is returned exactly once.
     /// </summary>
-    /// <exception cref="KvReadException">A page could not be read, or the key holds another type.</exception>
+    /// <exception cref="KvReadException">
+    /// A page could not be read, the key holds another type, or the list was replaced or reordered between two pages.
+    /// </exception>
     public IAsyncEnumerable<KvValue> ReadAllAsync(CancellationToken cancellationToken = default) =>
         All(member => new KvValue(member.Value), cancellationToken);
 

@@ -82,6 +82,5 @@ public abstract class KvObject : IKvObject
             : Task.FromResult(new ObjectResult<T> { Status = ObjectStatus.Done, Value = ofNone });
 
     private protected IAsyncEnumerable<T> All<T>(Func<Member, T> itemOf, CancellationToken cancelled) =>
-        new ContextFreeEnumerable<T>(
-            _client.PagesOf(_name, _type, first: null, cancelled).SelectMany(page => page.Select(itemOf)));
+        new ContextFreeEnumerable<T>(_client.PagesOf(_name, _type, cancelled).SelectMany(page => page.Select(itemOf)));
 }

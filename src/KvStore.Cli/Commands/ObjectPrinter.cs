@@ -1,4 +1,5 @@
 using System.Text.Json;
+using KvStore.Cli.Exports;
 using KvStore.Cli.Nodes;
 using KvStore.Cli.Output;
 using KvStore.Client;
@@ -11,11 +12,14 @@ using KvStore.Core.Objects;
 namespace KvStore.Cli.Commands;
 
 /// <summary>
-/// Implements kv get for a hash, list, set, sorted set or stream. Each page is printed before the next is read, so memory use
-/// does not depend on the object's size.
+/// Implements kv get for a hash, list, set, sorted set or stream. Memory use does not depend on the object's size: each page is
+/// printed before the next is read, and a large sorted set is sorted in temporary files.
 /// </summary>
 internal static class ObjectPrinter
 {
+    /// <summary>More than the largest member.</summary>
+    private const int SortBytes = 64 << 20;
+
     public static async Task<int> Show(VerbContext context, KvClient client, BucketKey key, bool raw)
     {
         var read = await client.ReadMembers(key, KvClient.PageSize, after: null, context.Cancelled);
@@ -27,11 +31,20 @@ internal static class ObjectPrinter
             throw new CliException(
                 ExitCode.Failed,
                 $"the key holds a {first.Type.Noun()}, and --raw prints one value; nothing was printed. Leave out --raw.");
-        var pages = first.Type == ObjectType.SortedSet
-            ? client.PagesByScore(key, context.Cancelled)
-            : client.PagesOf(key, first.Type, first, context.Cancelled);
+        var pages = client.CheckedPagesOf(key, first.Type, first, mayVanish: false, context.Cancelled);
+        if (first.Type == ObjectType.SortedSet) pages = ByScore(pages);
         await using var output = Console.OpenStandardOutput();
         return await (context.WantsJson ? WriteJson(output, first, pages) : WriteLines(output, first, pages));
+    }
+
+    /// <summary>Sorts pages that are in name order. Reading by score would miss or repeat a member whose score changes.</summary>
+    private static async IAsyncEnumerable<IReadOnlyList<Member>> ByScore(IAsyncEnumerable<IReadOnlyList<Member>> pages)
+    {
+        using var sorter = new RecordSorter(SortBytes);
+        await foreach (var member in pages.SelectMany(page => page))
+            sorter.Add(Score.Key(member.Score, name: []), [.. member.Value.Span, .. member.Name.Span]);
+        var members = sorter.Sorted().Select(bytes => new Member(bytes[sizeof(double)..], bytes[..sizeof(double)]));
+        foreach (var page in members.Chunk(KvClient.PageSize)) yield return page;
     }
 
     private static async Task<int> WriteLines(Stream output, MemberPage first, IAsyncEnumerable<IReadOnlyList<Member>> pages)
@@ -88,7 +101,7 @@ internal static class ObjectPrinter
             }
             return "";
         }
-        catch (KvReadException problem)
+        catch (Exception problem) when (problem is KvReadException or IOException)
         {
             return $"The output is incomplete. {problem.Message}";
         }

@@ -36,7 +36,7 @@ internal sealed class CollectionRead(Key key, int level, int attempt, Func<IScra
     /// <summary>The next request, or null if the attempt has ended.</summary>
     public Invocation? Next => _step switch
     {
-        Step.IdBefore or Step.IdAfter => HasIds ? ObjectCalls.Of(ExportPage.IdCommand, key) : ReadMark.Of(key.Memory),
+        Step.IdBefore or Step.IdAfter => AskId(key, level),
         Step.Pages => ExportPage.Ask(key, LastPage?.Next, PageMembers),
         _ => null,
     };
@@ -50,19 +50,25 @@ internal sealed class CollectionRead(Key key, int level, int attempt, Func<IScra
     /// <summary>The members of all pages. They can be read until this instance is disposed.</summary>
     public IEnumerable<Member> Members => _members.From(0);
 
-    private bool HasIds => Version7.PagesHaveIds(level);
-
     /// <summary>A large page delays the partition's other keys, but a collection that fits into it is read atomically.</summary>
     private int PageMembers => attempt == 1 ? ExportPage.UsualCount : int.MaxValue;
+
+    /// <summary>Asks for a number that changes when a collection is replaced, removed or reordered.</summary>
+    public static Invocation AskId(Key key, int level) =>
+        Version7.PagesHaveIds(level) ? ObjectCalls.Of(ExportPage.IdCommand, key) : ReadMark.Of(key.Memory);
+
+    /// <summary>Parses the reply to <see cref="AskId"/>.</summary>
+    public static ulong IdOf(Key key, int level, Reply reply) =>
+        Version7.PagesHaveIds(level) ? (ulong)ObjectCalls.Number(reply) : ReadMark.Watch(key.Memory, reply).Mark;
 
     public void Take(Reply reply)
     {
         Invariant.Check(Next is not null);
         if (_step == Step.Pages) _step = TakePage(ExportPage.Read(reply));
-        else if (_step == Step.IdAfter) _step = IdOf(reply) == _id ? Step.Complete : Step.Replaced;
+        else if (_step == Step.IdAfter) _step = IdOf(key, level, reply) == _id ? Step.Complete : Step.Replaced;
         else
         {
-            _id = IdOf(reply);
+            _id = IdOf(key, level, reply);
             _step = Step.Pages;
         }
     }
@@ -78,6 +84,4 @@ internal sealed class CollectionRead(Key key, int level, int attempt, Func<IScra
         if (page?.Next is not null) return Step.Pages;
         return isFirst ? Step.Complete : Step.IdAfter;
     }
-
-    private ulong IdOf(Reply reply) => HasIds ? (ulong)ObjectCalls.Number(reply) : ReadMark.Watch(key.Memory, reply).Mark;
 }

@@ -1,10 +1,12 @@
 using System.CommandLine;
+using System.Diagnostics;
 using KvStore.Cli.Accounts;
 using KvStore.Cli.LocalCluster;
 using KvStore.Cli.Nodes;
 using KvStore.Cli.Restoring;
 using KvStore.Core.Accounts;
 using KvStore.Node;
+using KvStore.TestSupport.Processes;
 using KvStore.TestSupport.Redis;
 
 namespace KvStore.Cli.Backups;
@@ -31,6 +33,14 @@ internal sealed class CommandNode(AccountCommandsSpec.OpenNode node) : IAsyncDis
         var (code, output, errors) = await JsonOutputSpec.Kv([.. line.Split(' '), "--node", $"127.0.0.1:{node.HttpPort}"]);
         Assert.True(expected is null || code == expected, $"kv {line}: {output}{errors}");
         return output + errors;
+    }
+
+    /// <summary>Starts a command in a process, which waits whenever the pipe of its output is full.</summary>
+    public Process StartKv(string line)
+    {
+        string[] arguments = [Programs.Beside("KvStore.Cli"), .. line.Split(' '), "--node", $"127.0.0.1:{node.HttpPort}"];
+        var start = new ProcessStartInfo("dotnet", arguments) { RedirectStandardOutput = true, RedirectStandardError = true };
+        return Process.Start(start)!;
     }
 
     /// <summary>Runs a command as an account that <see cref="CreateAccount"/> has made.</summary>
