@@ -99,7 +99,7 @@ internal static class ContinuousBackup
 
         // The nodes are asked first, because a running follower makes their times later than those of an earlier catalog.
         var names = await ReportedNames.Ask(context, folder, writer: null);
-        var catalog = folder.ReadCatalog();
+        var catalog = folder.ReadCatalog(out _);
         if (!names.IsCopy(catalog, folder.Path)) return catalog.Reader;
         throw new CliException(
             ExitCode.Failed,

@@ -99,9 +99,24 @@ internal sealed class BackupFolder(IArchiveStorage objects)
         }
     }
 
-    /// <exception cref="BackupException">The catalog is damaged, or a newer release wrote it.</exception>
-    public Catalog ReadCatalog() => ReadCatalog(out _);
+    /// <exception cref="BackupException">The catalog is damaged or lost, or a newer release wrote it.</exception>
+    public Catalog ReadCatalog()
+    {
+        var catalog = ReadCatalog(out var version);
 
+        // A follower commits its first catalog before it stores any chunk.
+        var isLost = version is null && objects.List(LogIndex.Folder).Any();
+        if (!isLost) return catalog;
+        throw new BackupException(
+            $"{Path}/{Catalog.Name} is missing, so the writes in {Path}/{LogIndex.Folder} cannot be restored. Nothing was "
+            + "changed. Put the file back, restore a backup without those writes with --backup NAME, or begin again with "
+            + "kv backup --follow.")
+        {
+            Detail = Missing,
+        };
+    }
+
+    /// <summary>Takes a lost catalog for an empty one, so that a writer can begin again.</summary>
     public Catalog ReadCatalog(out string? version) => ReadAll(Catalog.Name, MaxDocumentBytes, out version) is { } bytes
         ? ManifestFile.ReadCatalog($"{Path}/{Catalog.Name}", bytes)
         : Catalog.Empty;

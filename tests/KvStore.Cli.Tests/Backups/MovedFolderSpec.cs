@@ -1,3 +1,4 @@
+using KvStore.Cli.Restoring;
 using KvStore.Data.Archives;
 using KvStore.Data.Backups;
 
@@ -39,6 +40,34 @@ public sealed class MovedFolderSpec : IDisposable
         await _cluster.Round("b");
 
         Assert.Equal("a a a", _cluster.ValuesAt(first));
+    }
+
+    [Fact]
+    public async Task A_lost_catalog_is_damage_until_a_follower_has_begun_again()
+    {
+        await _cluster.Round("a", rounds: 2);
+        await _cluster.Round("b");
+        var folder = _cluster.Folder;
+        _cluster.Disk.Delete($"/archive/{Catalog.Name}");
+
+        Assert.Equal(BackupFolder.Missing, Assert.Single(ArchiveVerification.Run(folder).Damaged).Problem);
+        var refusal = Assert.Throws<BackupException>(() => RequestedCut.Of(folder, backup: null, at: null, acceptsRisk: false));
+        Assert.Contains("--backup NAME", refusal.Message, StringComparison.Ordinal);
+        Assert.NotNull(RequestedCut.Of(folder, folder.Find(null), at: null, acceptsRisk: false));
+
+        _cluster.Restart();
+        Assert.Equal("c c c", _cluster.ValuesAt(await _cluster.Round("c", rounds: 2)));
+        Assert.Empty(ArchiveVerification.Run(_cluster.Folder).Damaged);
+    }
+
+    [Fact]
+    public async Task A_folder_without_logs_needs_no_catalog()
+    {
+        await _cluster.BackUpOnce();
+        _cluster.Disk.CreateDirectory($"/archive/{LogIndex.Folder}");
+
+        Assert.Empty(ArchiveVerification.Run(_cluster.Folder).Damaged);
+        Assert.NotNull(RequestedCut.Of(_cluster.Folder, backup: null, at: null, acceptsRisk: false));
     }
 
     [Fact]
