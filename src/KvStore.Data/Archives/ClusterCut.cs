@@ -68,7 +68,9 @@ internal sealed class ClusterCut(
         var log = new CopyLog(start.DataSet, start.Sequence, start.Stamp, chunks);
         return (seal, new ClusterCheckpoints.Part(start, log, seal.WholePartitions));
 
-        static NodeUnavailableException Lost() => new("It no longer has the log after its checkpoint.");
+        static NodeUnavailableException Lost() => new(
+            "It has dropped the log that it kept for this backup, but none of its data. Its disk is full, it has restarted, "
+            + "or the log has exceeded kv-store.storage.backup-log-bytes. If kv status shows a full disk, free some space.");
     }
 
     private async Task DropReader(NodeId node)

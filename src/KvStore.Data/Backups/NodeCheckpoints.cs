@@ -66,7 +66,7 @@ internal sealed class NodeCheckpoints : IDisposable
                     throw new BackupException(
                         $"This node has {Most} checkpoints already. Nothing was changed. "
                         + $"Wait until other backups have ended, or {Lease.TotalMinutes} minutes if they were killed.");
-                var checkpoint = Write(NextId(), keepsLog: Log.TryRegister(holder, log));
+                var checkpoint = Write(NextId(), holder, keepsLog: Log.TryRegister(holder, log));
                 _held[checkpoint.Id] = new Held(holder, checkpoint) { AskedAt = _time.GetTimestamp() };
                 return checkpoint;
             }
@@ -128,11 +128,15 @@ internal sealed class NodeCheckpoints : IDisposable
         }
     }
 
-    private Checkpoint Write(string id, bool keepsLog)
+    private Checkpoint Write(string id, string holder, bool keepsLog)
     {
         var directory = _folder.Prepare(id);
         var before = _ring().Epoch;
         var sequence = _data.Store.TakeCheckpoint(directory);
+
+        // The checkpoint's flush has retired a log segment. A full disk drops any reader that holds one.
+        Log.ReleaseIfLeased(holder, sequence.Value);
+
         // An ingested table may be newer than the checkpoint's last mark.
         var stamp = keepsLog ? _data.Marks.Stamp() : 0;
         var ring = _ring();

@@ -84,6 +84,15 @@ internal sealed class NodeLog(DataSet data, Func<Ring> ring, TimeProvider time)
         }
     }
 
+    /// <summary>Releases the log of a single backup. A follower may still need it to continue an earlier base.</summary>
+    public void ReleaseIfLeased(string reader, ulong through)
+    {
+        lock (_changing)
+        {
+            if (Renew(reader)) Feed.Release(reader, through);
+        }
+    }
+
     /// <summary>Stops keeping the log for a reader, and reporting its progress.</summary>
     public void Drop(string reader)
     {

@@ -17,6 +17,29 @@ public sealed class BackupRunSpec
     private static readonly string Large = new('x', 20_000);
 
     [Fact]
+    public async Task A_backup_succeeds_although_full_disks_drop_the_logs_that_take_space()
+    {
+        using var cluster = new DiskCluster(3);
+        cluster.Put("k", "v");
+        cluster.BeforeCutStep = node => node.Data.Store.Feed.Retention.TryFreeSpace();
+
+        await cluster.Backup();
+
+        Assert.Equal(["v", "v", "v"], await cluster.ValuesAtCut("k"));
+    }
+
+    [Fact]
+    public async Task A_backup_whose_logs_are_dropped_names_the_full_disk_as_a_cause()
+    {
+        using var cluster = new DiskCluster(3);
+        cluster.BeforeCutStep = node => node.Data.Store.Feed.Retention.Remove(_ => true);
+
+        var refusal = await Assert.ThrowsAsync<BackupException>(() => cluster.Backup());
+
+        Assert.Contains("Its disk is full", refusal.Message, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task A_second_backup_reads_only_new_files_and_each_backup_keeps_its_own_snapshot()
     {
         using var cluster = new DiskCluster(3);
