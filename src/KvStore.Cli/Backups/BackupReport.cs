@@ -16,7 +16,7 @@ internal static class BackupReport
     /// <summary>A listing checks only so many index pages in object storage, where each costs a request.</summary>
     private const int CheckedPages = 32;
 
-    public static void Write(BackupFolder folder, BackupResult result, IReadOnlyList<string> removed, bool asJson)
+    public static void Write(BackupFolder folder, BackupResult result, IReadOnlyList<string> removed, bool isPruned, bool asJson)
     {
         var backup = result.Manifest;
         foreach (var member in backup.Away)
@@ -31,7 +31,7 @@ internal static class BackupReport
                 new
                 {
                     schema = 1,
-                    outcome = "done",
+                    outcome = Json.OutcomeOf(isPruned),
                     folder = folder.Path,
                     backup = JsonOf(backup, ArchiveDamage.None),
                     copied_bytes = result.CopiedBytes,

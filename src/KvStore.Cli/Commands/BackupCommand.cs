@@ -137,7 +137,7 @@ internal sealed class BackupCommand
             result = await new BackupRun(source, writer, options).Run(context.Cancelled);
         }
         var (removed, isPruned) = await Prune(context.Parsed, writer, result.Manifest);
-        BackupReport.Write(writer.Folder, result, removed, context.WantsJson);
+        BackupReport.Write(writer.Folder, result, removed, isPruned, context.WantsJson);
         return isPruned ? ExitCode.Done : ExitCode.Unknown;
     }
 

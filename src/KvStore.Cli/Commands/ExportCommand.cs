@@ -127,7 +127,8 @@ internal sealed class ExportCommand
             HttpVerb.Remark(
                 $"Some values have more than {SpreadsheetText.MaxCell:N0} characters. "
                 + "Excel truncates them: do not import what it saves.");
-        Report(context, path, end, Math.Round(clock.Elapsed.TotalSeconds, 1));
+        var isComplete = leftOut.Count == 0 && end.LeftOut == 0 && !lacksOtherData;
+        Report(context, path, end, isComplete, Math.Round(clock.Elapsed.TotalSeconds, 1));
         foreach (var bucket in leftOut)
             HttpVerb.Remark(
                 $"bucket {bucket.Name} is no Redis database, and is left out. Export it to a file of its own with "
@@ -140,7 +141,7 @@ internal sealed class ExportCommand
             HttpVerb.Remark(
                 $"the export lacks {ProgressLine.Count(end.LeftOut, "key")} that kept changing, as the warnings say. "
                 + "Stop their writers and export them with --match, or use kv backup.");
-        return leftOut.Count == 0 && end.LeftOut == 0 && !lacksOtherData ? ExitCode.Done : ExitCode.Unknown;
+        return isComplete ? ExitCode.Done : ExitCode.Unknown;
     }
 
     /// <summary>A bucket that cannot be counted may have keys.</summary>
@@ -214,7 +215,7 @@ internal sealed class ExportCommand
             .Select(database => BucketName.Create(database.Text("name")))];
     }
 
-    private static void Report(VerbContext context, string path, ExportPosition end, double seconds)
+    private static void Report(VerbContext context, string path, ExportPosition end, bool isComplete, double seconds)
     {
         var what = $"exported: {ProgressLine.Count(end.Keys, "key")} with {ProgressLine.Count(end.Rows, "value")} "
             + $"from {ProgressLine.Count(end.Bucket, "bucket")} in {seconds:0.0} s";
@@ -229,7 +230,7 @@ internal sealed class ExportCommand
             Json.Write(new
             {
                 schema = 1,
-                outcome = "done",
+                outcome = Json.OutcomeOf(isComplete),
                 file = path,
                 keys = end.Keys,
                 values = end.Rows,

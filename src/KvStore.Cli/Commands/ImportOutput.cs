@@ -69,7 +69,7 @@ internal static class ImportOutput
             Json.Write(new
             {
                 schema = 1,
-                outcome = end is null ? "checked" : "done",
+                outcome = end is null ? "checked" : Json.OutcomeOf(isComplete: doubts is not { Kept: > 0 }),
                 keys = end?.Keys ?? plan.Keys,
                 values = end?.Rows,
                 buckets = plan.Buckets.Count,

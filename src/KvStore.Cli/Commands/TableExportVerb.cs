@@ -114,8 +114,9 @@ internal sealed class TableExportVerb(VerbContext context, string path, BulkOpti
         var what = $"exported: {ProgressLine.Count(end.Keys, "item")} from {ProgressLine.Count(end.Bucket, "table")} "
             + $"in {seconds:0.0} s";
         var bytes = IsStream ? 0 : new FileInfo(path).Length;
+        var outcome = Json.OutcomeOf(isComplete: !_omitsUnfinishedTable);
         if (IsStream) HttpVerb.Remark(what);
         else if (!context.WantsJson) Console.WriteLine($"{what}; {path} has {ProgressLine.Count(bytes, "byte")}");
-        else Json.Write(new { schema = 1, outcome = "done", file = path, items = end.Keys, tables = end.Bucket, bytes, seconds });
+        else Json.Write(new { schema = 1, outcome, file = path, items = end.Keys, tables = end.Bucket, bytes, seconds });
     }
 }

@@ -106,7 +106,7 @@ internal sealed class TableImportVerb(
             Json.Write(new
             {
                 schema = 1,
-                outcome = end is null ? "checked" : "done",
+                outcome = run is null ? "checked" : Json.OutcomeOf(isComplete: run.Doubts.Kept == 0),
                 items = end?.Written ?? plan.Items,
                 tables = plan.Tables.Count,
                 created,

@@ -12,6 +12,9 @@ internal static class Json
 
     public static void Write(TextWriter output, object value) => output.WriteLine(JsonSerializer.Serialize(value, Readable));
 
+    /// <summary>Returns the <c>outcome</c> of a command that has run to its end.</summary>
+    public static string OutcomeOf(bool isComplete) => isComplete ? "done" : "incomplete";
+
     /// <summary>Returns a property as display text, or an empty string if it is missing.</summary>
     public static string Text(this JsonElement element, string name) =>
         element.TryGetProperty(name, out var value) && value.ValueKind != JsonValueKind.Null

@@ -63,19 +63,19 @@ internal sealed class RestoreReport(
 
     public void Planned() => End("planned", [], "nothing was changed (--dry-run)");
 
-    public void DoneBefore() => End(
-        "done", [],
+    public void DoneBefore(bool isComplete) => End(
+        Json.OutcomeOf(isComplete), [],
         $"this cluster was restored from backup {Manifest.Name} already; nothing was changed. "
         + "--bucket, --key or --match restore keys that were changed or deleted since");
 
-    public void Done(Dictionary<BucketName, OutcomeCounts> outcomes, TimeSpan took)
+    public void Done(Dictionary<BucketName, OutcomeCounts> outcomes, TimeSpan took, bool isComplete)
     {
         var all = Sum(outcomes);
         var expired = survey.Keys > all.All ? $", {survey.Keys - all.All} expired meanwhile" : "";
         var unfinished = survey.Unfinished > 0 ? $", {survey.Unfinished} of them incomplete in the backup" : "";
         var withAccounts = accounts.IsDone ? ". The accounts and revoked certificates are restored" : "";
         End(
-            "done", outcomes,
+            Json.OutcomeOf(isComplete), outcomes,
             $"done in {took.TotalSeconds:0.0} s: {all.Restored} restored, {all.Replaced} replaced, {all.Kept} kept{expired}"
             + unfinished + withAccounts);
     }

@@ -55,8 +55,9 @@ internal sealed class RestoreRun(SavedCluster saved, TargetCluster target, Resto
         var accounts = await AccountsStep.Plan(Manifest, request, _work.IsRepeat || hasFinishedBefore, context);
         if (plan.From == Manifest.Ring.PartitionCount)
         {
-            new RestoreReport(saved, Selection, plan, survey, accounts, context.WantsJson).DoneBefore();
-            return await accounts.Run();
+            var code = await accounts.Run();
+            new RestoreReport(saved, Selection, plan, survey, accounts, context.WantsJson).DoneBefore(code == ExitCode.Done);
+            return code;
         }
 
         var parts = Selection.PartsOf(Manifest.Ring).Where(part => part.Partition.Value >= plan.From).ToList();
@@ -97,8 +98,8 @@ internal sealed class RestoreRun(SavedCluster saved, TargetCluster target, Resto
         var began = Stopwatch.GetTimestamp();
         var outcomes = await WriteOrExplain(plan, parts, backup, survey);
         var exitCode = await accounts.Run();
-        report.Done(outcomes, Stopwatch.GetElapsedTime(began));
         var isIncomplete = ReportUnfinishedTablesAndJournals(survey) || survey.Unfinished > 0;
+        report.Done(outcomes, Stopwatch.GetElapsedTime(began), isComplete: !isIncomplete && exitCode == ExitCode.Done);
         return isIncomplete ? ExitCode.Unknown : exitCode;
     }
 

@@ -66,6 +66,14 @@ internal sealed class CommandNode(AccountCommandsSpec.OpenNode node) : IAsyncDis
     public async Task Refuses(string line, string words) =>
         Assert.Contains(words, await Kv(line, ExitCode.Failed), StringComparison.Ordinal);
 
+    /// <summary>Runs a command with --json, which must report that some of its work is left.</summary>
+    public async Task<string> IsIncomplete(string line)
+    {
+        var printed = await Kv($"{line} --json", ExitCode.Unknown);
+        Assert.Contains("\"outcome\":\"incomplete\"", printed, StringComparison.Ordinal);
+        return printed;
+    }
+
     public VerbContext AsContext() => new(
         ClusterAccess.Named($"127.0.0.1:{node.HttpPort}", isTls: false, ClusterDirectory.At(node.Folder)),
         new RootCommand().Parse(""), WantsJson: false, CancellationToken.None);

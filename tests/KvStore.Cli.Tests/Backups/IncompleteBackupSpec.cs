@@ -69,7 +69,7 @@ public sealed class IncompleteBackupSpec
         await node.Kv($"backup {folder.Path}");
         await File.WriteAllTextAsync(folder.ManifestPath(folder.Read().Name), "damaged");
 
-        await node.Kv($"backup {folder.Path} --keep 1", ExitCode.Unknown);
+        await node.IsIncomplete($"backup {folder.Path} --keep 1");
 
         Assert.Equal(2, folder.Names().Count);
     }
@@ -83,7 +83,7 @@ public sealed class IncompleteBackupSpec
         await node.Kv(export);
         node.Ask("carts", "SET a 1");
 
-        await node.Kv(export, ExitCode.Unknown);
+        await node.IsIncomplete(export);
         await node.Kv($"{export} --bucket default");
     }
 
@@ -118,7 +118,7 @@ public sealed class IncompleteBackupSpec
         await File.WriteAllTextAsync(node.PathOf("items.json"), """{"Item":{"id":{"S":"1"}}}""");
         await node.Kv($"import {node.PathOf("items.json")} --table orders --partition-key id:S");
 
-        await node.Kv(export, ExitCode.Unknown);
+        await node.IsIncomplete(export);
         await node.Kv($"{export} --bucket default");
         await node.Kv($"{export} --match *");
     }
@@ -135,7 +135,7 @@ public sealed class IncompleteBackupSpec
             .WriteAsync(JournalLayout.MarkerKey, "1"u8.ToArray(), new StrongPutOptions());
         Assert.True(marked.IsDone, marked.Problem);
 
-        await node.Kv(export, ExitCode.Unknown);
+        await node.IsIncomplete(export);
         await node.Kv($"{export} --bucket journal", ExitCode.Unknown);
         await node.Kv($"{export} --match *");
     }

@@ -58,7 +58,7 @@ public sealed class RestoredAccountsSpec : IAsyncLifetime
         await _source.Kv($"backup {Folder}");
         await _target.Kv($"restore {Folder} --without-accounts");
 
-        Assert.Contains("--accounts", await _target.Kv($"restore {Folder}", ExitCode.Unknown), StringComparison.Ordinal);
+        Assert.Contains("--accounts", await _target.IsIncomplete($"restore {Folder}"), StringComparison.Ordinal);
 
         Assert.Null(_target.Node.Ring.Accounts.Find("root"));
         await _target.Kv($"restore {Folder} --without-accounts");

@@ -129,8 +129,8 @@ public sealed class ResumedImportSpec
         await node.Kv($"backup {node.PathOf("backups")}");
         await using var target = await CommandNode.Start();
 
-        var export = await node.Kv($"export {node.PathOf("all.jsonl")} --all-tables", ExitCode.Unknown);
-        var restore = await target.Kv($"restore {node.PathOf("backups")}", ExitCode.Unknown);
+        var export = await node.IsIncomplete($"export {node.PathOf("all.jsonl")} --all-tables");
+        var restore = await target.IsIncomplete($"restore {node.PathOf("backups")}");
 
         Assert.Contains("table orders is still being imported", export, StringComparison.Ordinal);
         Assert.Contains("table 'orders' was being imported", restore, StringComparison.Ordinal);
