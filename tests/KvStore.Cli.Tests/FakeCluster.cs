@@ -40,6 +40,8 @@ internal sealed class FakeCluster : IAsyncDisposable
     /// <summary>Returns a node's reply to a request such as "GET /v1/ring", or null for an empty one.</summary>
     public Func<int, string, object?> Reply { get; set; } = (_, _) => null;
 
+    public string Safety { get; set; } = "safe";
+
     /// <summary>The requests other than those for the status.</summary>
     public ConcurrentQueue<(int Node, string Request)> Requests { get; } = [];
 
@@ -96,6 +98,7 @@ internal sealed class FakeCluster : IAsyncDisposable
         ring_epoch = "1.1",
         level = 7,
         ready = true,
+        safety = Safety,
         quorum = new { n = 3 },
         quorum_now = new { n = 3 },
         members = Ids.Select((id, i) =>

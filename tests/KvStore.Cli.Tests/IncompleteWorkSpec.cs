@@ -125,4 +125,17 @@ public sealed class IncompleteWorkSpec : IAsyncLifetime
 
         Assert.Equal(exitCode, (await _cluster.Kv("explain fruit")).Code);
     }
+
+    [Theory]
+    [InlineData("at_risk", ExitCode.Failed, "false")]
+    [InlineData("degraded", ExitCode.Done, "true")]
+    public async Task A_cluster_whose_data_is_at_risk_is_not_healthy(string safety, int exitCode, string isHealthy)
+    {
+        _cluster.Safety = safety;
+
+        var (code, output, _) = await _cluster.Kv("status --json");
+
+        Assert.Equal(exitCode, code);
+        Assert.Contains($"\"healthy\":{isHealthy}", output, StringComparison.Ordinal);
+    }
 }

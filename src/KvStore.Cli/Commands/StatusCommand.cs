@@ -9,10 +9,13 @@ namespace KvStore.Cli.Commands;
 /// <summary>
 /// kv status: shows the status that each node of the local cluster reports. With --node, shows that node's view of itself and the
 /// others. The exit code is 1 if a member does not respond, is unreachable from that node, is not ready, or has damaged
-/// data. Standard error has the data's safety, and slow nodes and readiness faults, which do not affect the exit code.
+/// data, or if the data is at risk. Standard error has the data's safety. It also has slow nodes and readiness faults, which do
+/// not affect the exit code.
 /// </summary>
 internal static class StatusCommand
 {
+    private const string AtRisk = "at_risk";
+
     public static Command Create() => HttpVerb.Create(
         "status", "Show all nodes, and which of them are up.",
         context => context.Cluster.Layout is null ? OfNamed(context) : OfLocal(context));
@@ -22,7 +25,7 @@ internal static class StatusCommand
         var answers = await context.Cluster.AskAll(HttpMethod.Get, "/v1/status", context.Cancelled);
         var healthy = answers.All(answer => answer.Answer is { } status ? IsReady(status) : !answer.Node.Local!.IsAdmitted);
         var statuses = answers.Select(answer => answer.Answer).OfType<JsonElement>().ToList();
-        healthy &= !CopyProblem.In(statuses).Any(problem => problem.IsDamage);
+        healthy &= !IsEndangered(statuses);
         if (context.WantsJson)
         {
             var nodes = answers.Select(a => new { index = a.Node.Local!.Index, up = a.Answer is not null, status = a.Answer });
@@ -49,8 +52,8 @@ internal static class StatusCommand
     {
         var (endpoint, status) = await context.Cluster.AnyNode(context.Cancelled);
         endpoint.Dispose();
-        var healthy = IsReady(status) && status.Items("members").All(member => member.Is("reachable"))
-            && !CopyProblem.In(status).Any(problem => problem.IsDamage);
+        var reachesAll = status.Items("members").All(member => member.Is("reachable"));
+        var healthy = IsReady(status) && reachesAll && !IsEndangered([status]);
         if (context.WantsJson)
         {
             var nodes = new[] { new { node = endpoint.Place, up = true, status } };
@@ -67,12 +70,16 @@ internal static class StatusCommand
         return healthy ? ExitCode.Done : ExitCode.Failed;
     }
 
+    /// <summary>Copies that are only catching up, as after a start, are degraded and not at risk.</summary>
+    private static bool IsEndangered(List<JsonElement> statuses) =>
+        Worst(statuses) == AtRisk || CopyProblem.In(statuses).Any(problem => problem.IsDamage);
+
     private static IEnumerable<object> SlowNodesOf(List<JsonElement> statuses) =>
         SlowNode.In(statuses).Select(node => node.ToJson());
 
     /// <summary>Returns the worst safety that a node reports, or null if none does.</summary>
     private static string? Worst(List<JsonElement> statuses) =>
-        Array.Find<string>(["at_risk", "degraded", "safe"], level => statuses.Exists(status => status.Text("safety") == level));
+        Array.Find<string>([AtRisk, "degraded", "safe"], level => statuses.Exists(status => status.Text("safety") == level));
 
     /// <summary>Returns the reasons of the local nodes that have refused to start or have stopped by themselves, by id.</summary>
     private static Dictionary<string, string> WhyStopped(ClusterAccess cluster, IEnumerable<LocalNode> silent)
