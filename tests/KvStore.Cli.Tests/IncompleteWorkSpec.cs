@@ -1,3 +1,6 @@
+using KvStore.Core.Identity;
+using KvStore.Data.Backups;
+
 namespace KvStore.Cli;
 
 /// <summary>A command exits with 0 only if all of its work was done.</summary>
@@ -137,5 +140,18 @@ public sealed class IncompleteWorkSpec : IAsyncLifetime
 
         Assert.Equal(exitCode, code);
         Assert.Contains($"\"healthy\":{isHealthy}", output, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task A_listing_fails_if_no_backup_has_finished()
+    {
+        var folder = Directory.CreateTempSubdirectory("kv-test-");
+        BackupWriter.Open(folder.FullName, new ClusterId(1, 2)).Dispose();
+
+        var (code, _, errors) = await JsonOutputSpec.Kv("backup", folder.FullName, "--list");
+        folder.Delete(recursive: true);
+
+        Assert.Equal(ExitCode.Failed, code);
+        Assert.Contains("has no finished backup", errors, StringComparison.Ordinal);
     }
 }

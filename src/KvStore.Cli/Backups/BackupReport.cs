@@ -58,7 +58,7 @@ internal static class BackupReport
         if (removed.Count > 0) Console.WriteLine($"removed: {string.Join(", ", removed)}");
     }
 
-    /// <returns>The exit code, which indicates failure if a file is missing or damaged.</returns>
+    /// <returns>The exit code, which indicates failure if there is no backup, or a file is missing or damaged.</returns>
     public static int List(BackupFolder folder, bool asJson)
     {
         var table = new TextTable("backup", "begun", "nodes", "buckets", "keys", "size", "sure", "items", "events");
@@ -97,7 +97,10 @@ internal static class BackupReport
         else timeline.Write();
         foreach (var hole in found.Holes)
             HttpVerb.Remark($"warning: {hole.Name}: {hole.Problem}. Run {Installation.Kv} verify {folder.Path}");
-        return unreadable.Count == 0 && !found.Objects.Any() ? ExitCode.Done : ExitCode.Failed;
+        if (backups.Count + unreadable.Count == 0)
+            HttpVerb.Remark($"{folder.Path} has no finished backup. Make one: {Installation.Kv} backup {folder.Path}");
+        var isIntact = unreadable.Count == 0 && !found.Objects.Any();
+        return isIntact && backups.Count > 0 ? ExitCode.Done : ExitCode.Failed;
     }
 
     /// <summary>Returns the sum of a backup's buckets.</summary>
