@@ -43,10 +43,6 @@ internal static class Program
             var exit = await parsed.InvokeAsync(invocation);
             return parsed.Errors.Count > 0 ? ExitCode.Usage : exit;
         }
-        catch (OutputClosedException)
-        {
-            return ExitCode.Done;
-        }
         catch (Exception problem) when (FailureOutput.Of(problem) is not null)
         {
             var known = FailureOutput.Of(problem)!;

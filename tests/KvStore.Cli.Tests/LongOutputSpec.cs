@@ -64,6 +64,22 @@ public sealed class LongOutputSpec : IAsyncLifetime
         Assert.Equal(throws ? typeof(KvReadException) : null, problem?.GetType());
     }
 
+    [Theory]
+    [InlineData("export")]
+    [InlineData("get big")]
+    public async Task A_command_fails_if_its_reader_leaves(string line)
+    {
+        _node.Send("default", ["RPUSH", "big", .. Members]);
+        using var kv = _node.StartKv(line);
+
+        kv.StandardOutput.Read();
+        kv.StandardOutput.Close();
+
+        Assert.Contains("the output is incomplete", await kv.StandardError.ReadToEndAsync(), StringComparison.Ordinal);
+        await kv.WaitForExitAsync();
+        Assert.Equal(ExitCode.Failed, kv.ExitCode);
+    }
+
     private async Task<(int Code, string Printed)> RunDuring(string line, string change)
     {
         using var kv = _node.StartKv(line);

@@ -1,6 +1,7 @@
 using System.CommandLine;
 using System.ComponentModel;
 using KvStore.Cli.Demo;
+using KvStore.Cli.Output;
 
 namespace KvStore.Cli.Commands;
 
@@ -32,6 +33,11 @@ internal static class DemoCommand
             // Ctrl-C also reaches a node that is just being started, so it can cause any error.
             if (signals.IsHangUp) return ExitCode.Failed;
             throw new CliException(ExitCode.Failed, $"the demo was interrupted. {CleanedUp}");
+        }
+        catch (OutputClosedException)
+        {
+            // The demo has no result that could be incomplete.
+            return ExitCode.Done;
         }
         catch (Exception problem) when (IsOfEnvironment(problem))
         {

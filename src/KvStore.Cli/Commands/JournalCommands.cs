@@ -105,7 +105,7 @@ internal sealed class JournalCommands
         using var nodes = await FailoverClient.Open(context.Cluster, RetriesFor, cancelled);
         try
         {
-            for (var isLast = false; !isLast && !OutputReader.IsGone;)
+            for (var isLast = false; !isLast && !(follows && OutputReader.IsGone);)
             {
                 var page = await Read(nodes, $"{path}&{start}&limit={Math.Min(left, PageRows)}&wait={follows}", cancelled);
                 var rows = page.Items("items").ToList();
@@ -115,6 +115,7 @@ internal sealed class JournalCommands
                 var isAtEnd = page.Text("next").Length == 0 || page.GetProperty("position").Deserialize<long?>() >= end;
                 isLast = left <= 0 || (isAtEnd && !follows);
                 printer.Write(rows, isLast);
+                if (!follows) OutputReader.Require();
                 start = $"after={page.Text(follows ? "position" : "next")}";
             }
         }

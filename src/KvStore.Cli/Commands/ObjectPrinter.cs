@@ -95,9 +95,9 @@ internal static class ObjectPrinter
         {
             await foreach (var page in pages)
             {
-                if (OutputReader.IsGone) throw new OutputClosedException();
                 foreach (var member in page) write(member);
                 flush();
+                OutputReader.Require();
             }
             return "";
         }

@@ -17,7 +17,7 @@ internal sealed class DemoPrinter(IReadOnlyList<DemoNode> nodes)
     /// <exception cref="OutputClosedException">Nobody reads the output any more.</exception>
     public static void Line(string text)
     {
-        if (OutputReader.IsGone) throw new OutputClosedException();
+        OutputReader.Require();
         Console.WriteLine(text);
     }
 

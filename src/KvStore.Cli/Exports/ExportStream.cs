@@ -49,7 +49,9 @@ internal sealed class ExportStream : IExportOutput
 
     private void Send(ReadOnlyMemory<byte> bytes)
     {
-        if (bytes.Length >= FlushBytes && OutputReader.IsGone) throw new OutputClosedException();
         _output.Write(bytes.Span);
+
+        // The write has also returned if the reader has left meanwhile.
+        OutputReader.Require();
     }
 }

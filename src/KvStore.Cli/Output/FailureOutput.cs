@@ -29,6 +29,8 @@ internal sealed class FailureOutput(bool wantsJson)
     {
         CliException known => known,
         Client.KvException { IsDenial: true } => new CliException(ExitCode.Failed, problem.Message),
+        OutputClosedException => new CliException(
+            ExitCode.Failed, "the output is incomplete, because its reader has closed it; nothing was changed."),
         OperationCanceledException => new CliException(
             ExitCode.Unknown,
             "stopped before the reply. The request may or may not have been applied. Check before you try again."),

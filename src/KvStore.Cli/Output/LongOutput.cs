@@ -11,11 +11,6 @@ namespace KvStore.Cli.Output;
 /// <param name="endsWithReader">False if the command must run to completion for its exit code.</param>
 internal sealed class LongOutput(TextWriter output, bool wantsJson = false, bool endsWithReader = true) : TextWriter
 {
-    /// <summary>The number of lines between checks of the pipe. A check costs as much as printing several lines.</summary>
-    private const int LookEvery = 100;
-
-    private long _lines;
-
     public override Encoding Encoding => output.Encoding;
 
     public override void Write(char value) => throw new NotSupportedException("Only complete lines can be written.");
@@ -23,7 +18,7 @@ internal sealed class LongOutput(TextWriter output, bool wantsJson = false, bool
     /// <exception cref="OutputClosedException">The output pipe was closed.</exception>
     public override void WriteLine(string? value)
     {
-        if (endsWithReader && _lines++ % LookEvery == 0 && OutputReader.IsGone) throw new OutputClosedException();
+        if (endsWithReader) OutputReader.Require();
         if (wantsJson) Json.Write(new { text = value });
         else output.WriteLine(value);
     }

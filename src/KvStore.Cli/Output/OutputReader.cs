@@ -24,6 +24,12 @@ internal static partial class OutputReader
         }
     }
 
+    /// <exception cref="OutputClosedException">The reading end of stdout is closed.</exception>
+    public static void Require()
+    {
+        if (IsGone) throw new OutputClosedException();
+    }
+
     /// <summary>Completes when the reading end of stdout is closed.</summary>
     public static async Task UntilGone(CancellationToken cancelled)
     {
@@ -42,5 +48,5 @@ internal static partial class OutputReader
     }
 }
 
-/// <summary>Ends a read-only command when its output is closed. This is not a failure.</summary>
+/// <summary>Ends a read-only command whose output was closed before it was complete.</summary>
 internal sealed class OutputClosedException() : Exception("The output was closed.");
