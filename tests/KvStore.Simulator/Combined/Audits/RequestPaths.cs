@@ -35,7 +35,7 @@ internal sealed class RequestPaths(Testbed testbed)
         [
             ($"SET {key} value", "+OK"), ($"GET {key}", "$value"), ($"DEL {key}", ":1"), ($"RPUSH {key}a x", ":1"),
             ($"LMOVE {key}a {key}b LEFT LEFT", "$x"), ("MULTI", "+OK"), ($"INCR {key}c", "+QUEUED"), ($"LLEN {key}b", "+QUEUED"),
-            ("EXEC", "*[:1 :1]"),
+            ("EXEC", "*[:1 :1]"), ($"GET {key}c", "$1"),
         ];
         var connection = await testbed.Redis.Connect(node, bucket);
         foreach (var (command, expected) in script)
