@@ -90,6 +90,26 @@ public sealed class ExchangeScheduleSpec
         Assert.Equal(WithB, schedule.TakeDue(2 * second, AllReachable));
     }
 
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void Attempts_that_did_not_wait_for_their_backoff_do_not_lengthen_it(bool isMarked)
+    {
+        var retryAfter = TimeSpan.FromSeconds(5);
+        var schedule = new ExchangeSchedule(Interval, retryAfter, Timeout, limit: 1);
+        schedule.OnPairs([WithB], TimeSpan.Zero, () => 1);
+        schedule.MarkDirty(WithB, TimeSpan.Zero);
+        for (var attempt = 0; attempt < 7; attempt++)
+        {
+            if (isMarked) schedule.MarkDirty(WithB, TimeSpan.Zero);
+            else schedule.RetryDirty(_ => true, TimeSpan.Zero);
+            Assert.Equal(WithB, schedule.TakeDue(TimeSpan.Zero, AllReachable));
+            schedule.OnEnded(WithB, complete: false, TimeSpan.Zero, random: 0.5);
+        }
+
+        Assert.Equal(WithB, schedule.TakeDue(retryAfter, AllReachable));
+    }
+
     [Fact]
     public void The_limit_rises_no_further_than_the_memory_allows()
     {

@@ -187,7 +187,7 @@ internal sealed class ExchangeSchedule
         foreach (var (pair, entry) in _entries)
         {
             if (entry.IsDirty && entry.Due > now && which(pair))
-                entry.Due = now;
+                entry.EndBackoff(now);
         }
     }
 
@@ -234,6 +234,16 @@ internal sealed class ExchangeSchedule
         {
             IsDirty = true;
             IsMarkedAgain = IsInFlight;
+            EndBackoff(now);
+        }
+
+        /// <summary>
+        /// The doubling starts again. Marks cause many attempts during a short fault, and if each failure counted, the last one
+        /// would delay the repair for minutes after the fault.
+        /// </summary>
+        public void EndBackoff(TimeSpan now)
+        {
+            Repeats = 0;
             Due = Due < now ? Due : now;
         }
     }
