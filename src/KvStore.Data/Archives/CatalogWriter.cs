@@ -20,7 +20,9 @@ internal sealed class CatalogWriter
     public CatalogWriter(BackupFolder folder, string? id)
     {
         (_folder, _id) = (folder, id);
-        _committed = folder.ReadCatalog(out _version);
+
+        // A new catalog would hide the loss of the old one, and a restore would leave out the logged writes without notice.
+        _committed = folder.RequireCatalog(out _version);
     }
 
     public Catalog Committed => _committed;

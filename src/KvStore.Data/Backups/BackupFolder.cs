@@ -100,23 +100,26 @@ internal sealed class BackupFolder(IArchiveStorage objects)
     }
 
     /// <exception cref="BackupException">The catalog is damaged or lost, or a newer release wrote it.</exception>
-    public Catalog ReadCatalog()
+    public Catalog ReadCatalog() => RequireCatalog(out _);
+
+    /// <inheritdoc cref="ReadCatalog()"/>
+    public Catalog RequireCatalog(out string? version)
     {
-        var catalog = ReadCatalog(out var version);
+        var catalog = ReadCatalog(out version);
 
         // A follower commits its first catalog before it stores any chunk.
         var isLost = version is null && objects.List(LogIndex.Folder).Any();
         if (!isLost) return catalog;
         throw new BackupException(
             $"{Path}/{Catalog.Name} is missing, so the writes in {Path}/{LogIndex.Folder} cannot be restored. Nothing was "
-            + "changed. Put the file back, restore a backup without those writes with --backup NAME, or begin again with "
-            + "kv backup --follow.")
+            + "changed. Put the file back, or restore a backup without those writes with --backup NAME. To give them up and "
+            + "take further backups here, remove that folder.")
         {
             Detail = Missing,
         };
     }
 
-    /// <summary>Takes a lost catalog for an empty one, so that a writer can begin again.</summary>
+    /// <summary>Takes a lost catalog for an empty one, so that a running writer can store its own again.</summary>
     public Catalog ReadCatalog(out string? version) => ReadAll(Catalog.Name, MaxDocumentBytes, out version) is { } bytes
         ? ManifestFile.ReadCatalog($"{Path}/{Catalog.Name}", bytes)
         : Catalog.Empty;

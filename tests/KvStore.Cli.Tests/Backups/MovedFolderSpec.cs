@@ -43,7 +43,7 @@ public sealed class MovedFolderSpec : IDisposable
     }
 
     [Fact]
-    public async Task A_lost_catalog_is_damage_until_a_follower_has_begun_again()
+    public async Task A_lost_catalog_is_damage_that_no_follower_hides()
     {
         await _cluster.Round("a", rounds: 2);
         await _cluster.Round("b");
@@ -55,6 +55,10 @@ public sealed class MovedFolderSpec : IDisposable
         Assert.Contains("--backup NAME", refusal.Message, StringComparison.Ordinal);
         Assert.NotNull(RequestedCut.Of(folder, folder.Find(null), at: null, acceptsRisk: false));
 
+        Assert.Equal(BackupFolder.Missing, Assert.Throws<BackupException>(() => _cluster.Restart()).Detail);
+        Assert.Single(ArchiveVerification.Run(folder).Damaged);
+
+        foreach (var chunk in folder.Objects.List(LogIndex.Folder).ToList()) _cluster.Disk.Delete($"/archive/{chunk}");
         _cluster.Restart();
         Assert.Equal("c c c", _cluster.ValuesAt(await _cluster.Round("c", rounds: 2)));
         Assert.Empty(ArchiveVerification.Run(_cluster.Folder).Damaged);
