@@ -1,3 +1,4 @@
+using KvStore.Client.Requests;
 using KvStore.Core.Coordination;
 using KvStore.Core.Leaders;
 using KvStore.Core.PartitionLogs;
@@ -14,7 +15,8 @@ internal sealed class QueuedWrite(PreferenceList list, Quorum quorum, QuorumWrit
 
     public void Start(ILeaderOutput output, TimeSpan now)
     {
-        var put = write.Put with { Budget = Times.Longest(Deadline - now, TimeSpan.Zero) };
+        var budget = Times.Longest(Deadline - now, TimeSpan.Zero);
+        var put = RelativeExpiry.Postponed(write.Put, waited: write.Put.Budget - budget) with { Budget = budget };
         var rest = new QuorumWrite.Write(write.Envelope with { Request = put }, write.Context, write.Bucket)
         {
             NeedsMajority = write.NeedsMajority,

@@ -1,4 +1,5 @@
 using Akka.Actor;
+using KvStore.Client.Requests;
 using KvStore.Core.Calls;
 using KvStore.Core.Identity;
 using KvStore.Core.PartitionLogs;
@@ -64,8 +65,14 @@ internal sealed class RequestIntake(
     {
         var envelope = released.Envelope;
         var budget = Times.Longest(released.Deadline - shard.Now, TimeSpan.Zero);
-        if (envelope.Request is ClientProtocol.Put put) routing.RouteWithin(envelope, put.StartBy ?? released.Deadline, budget);
-        else Read(envelope with { Request = (ClientProtocol.Get)envelope.Request with { Budget = budget } }, hasWaited: true);
+        if (envelope.Request is ClientProtocol.Get get)
+        {
+            Read(envelope with { Request = get with { Budget = budget } }, hasWaited: true);
+            return;
+        }
+        var put = (ClientProtocol.Put)envelope.Request;
+        var postponed = envelope with { Request = RelativeExpiry.Postponed(put, waited: put.Budget - budget) };
+        routing.RouteWithin(postponed, put.StartBy ?? released.Deadline, budget);
     }
 
     /// <summary>Repeats a request that has waited for a ring, a latch or the end of a pause.</summary>
