@@ -74,6 +74,9 @@ internal sealed class KeyValueGateway(
     /// <summary>Whether this node's disk has only its reserve left.</summary>
     public Func<bool> IsDiskFull { get; init; } = static () => false;
 
+    /// <summary>Returns whether a client of this port caches keys, and must learn of a write before its reply.</summary>
+    public Func<bool> HasTrackingClients { get; set; } = static () => false;
+
     /// <summary>The time on the monotonic clock of the node's scheduler.</summary>
     public Func<TimeSpan> Uptime { get; init; } = static () => TimeSpan.Zero;
 

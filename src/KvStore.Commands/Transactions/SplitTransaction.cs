@@ -20,6 +20,7 @@ internal sealed class SplitTransaction
         Func<ReadOnlyMemory<byte>, PartitionId> partitionOf)
     {
         _partitionOf = partitionOf;
+        HasScript = commands.Any(static step => IsScript(step.Invocation));
         foreach (var key in watched) PartOf(key.Key).Watched.Add(key);
         var anyKey = _parts.Values.Select(part => part.Key)
             .Concat(commands.SelectMany(step => step.Command?.KeysIn(step.Invocation) ?? [])).First();
@@ -30,6 +31,9 @@ internal sealed class SplitTransaction
                 : Add(invocation, command?.KeysIn(invocation).FirstOrDefault(anyKey) ?? anyKey));
         }
     }
+
+    /// <summary>Whether one of its commands may be a script, which publishes its messages at its leader.</summary>
+    public bool HasScript { get; }
 
     public int PartCount => _parts.Count;
 
@@ -46,6 +50,9 @@ internal sealed class SplitTransaction
         foreach (var (part, reply) in _parts.Values.Zip(replies)) part.Replies = reply.Items;
         return new Reply.List([.. _replies.Select(reply => reply())]);
     }
+
+    /// <summary>The listener sends every script and function as an internal command, in one of several forms.</summary>
+    private static bool IsScript(Invocation command) => CommandTable.Find(command.Name)?.Has(CommandFlags.Internal) == true;
 
     private Func<Reply> Add(Invocation invocation, ReadOnlyMemory<byte> key)
     {

@@ -38,7 +38,7 @@ internal sealed class CrossPartitionRunner(KeyValueGateway gateway)
             return outcome.TryGet(out var reply, out _) && reply is Reply.List only ? transaction.Gather([only]) : outcome;
         }
 
-        var open = new OpenTransaction(gateway) { IsInspection = IsInspection };
+        var open = new OpenTransaction(gateway) { IsInspection = IsInspection, HasScript = transaction.HasScript };
         if (hasManyKeys) open.ExtendTimeout();
         var result = await open.Run(PartsOf(bucket, transaction), cancelled);
         return result.Replies is { } replies ? transaction.Gather(replies) : result.ToFailure();

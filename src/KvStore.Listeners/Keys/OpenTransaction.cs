@@ -44,6 +44,9 @@ internal sealed class OpenTransaction(KeyValueGateway gateway)
     /// <inheritdoc cref="CommandOrigin.IsInspection"/>
     public bool IsInspection { get; init; }
 
+    /// <summary>Whether a part has a script, whose messages must precede those that the caller publishes afterwards.</summary>
+    public bool HasScript { get; init; }
+
     /// <summary>Whether it belongs to a script that lists keys. The writes of its bucket are paused for that script.</summary>
     public bool IgnoresPauses { get; init; }
 
@@ -168,7 +171,7 @@ internal sealed class OpenTransaction(KeyValueGateway gateway)
             ticket.Dispose();
             return new TransactionsActor.Ended(Outcome: null) { Refusal = paused.Text };
         }
-        run = run with { Open = _open };
+        run = run with { Open = _open, AwaitsFinish = HasScript || gateway.HasTrackingClients() };
         _open = null;
         var ended = await AskAsLoad(run, ticket).WaitAsync(cancelled);
         _open = ended?.Open;

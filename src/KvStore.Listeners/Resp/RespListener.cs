@@ -32,6 +32,7 @@ internal sealed class RespListener
         var scripting = new ScriptingCommands(keys);
         var failover = new FailoverCommands(this);
         Tracking = new TrackingTable(spaces.Gateway, connections);
+        spaces.Gateway.HasTrackingClients = () => Tracking.IsInUse;
         RespCommandInfo[] onKeys =
         [
             .. keys.All().Select(new BlockingCommands(keys).Extend).Select(new TransferCommands(keys).Extend),

@@ -1,3 +1,7 @@
+using KvStore.Commands.Codecs;
+using KvStore.Commands.Transactions;
+using KvStore.Core.Transactions;
+using KvStore.Listeners.Keys;
 using KvStore.Simulator.Machines;
 using KvStore.Simulator.Redis;
 using static KvStore.Simulator.Tests.Redis.RedisScript;
@@ -68,6 +72,71 @@ public sealed class CommitCostSpec
                 await world.Delay(Sync);
             }
         }
+    });
+
+    [Theory]
+    [InlineData(RedisCluster.Default)]
+    [InlineData(RedisCluster.Strong)]
+    public void A_tracking_client_gets_its_invalidation_before_any_later_reply(string bucket) => Run(async (world, cluster) =>
+    {
+        var client = await cluster.Connect(0, bucket);
+        await client.Ask("HELLO 3");
+        await client.Expect("CLIENT TRACKING ON", "+OK");
+        SlowDownSyncs(cluster);
+        for (var key = 0; key < 6; key++)
+        {
+            await client.Ask($"GET key{key}");
+            await world.Delay(Second / 10);
+
+            client.Send($"MSET key{key} 1 other 1");
+            var first = await client.Next();
+            client.Send("PING");
+            string[] messages = [first, await client.Next(), await client.Next()];
+
+            Assert.Equal("+PONG", messages[^1]);
+        }
+    });
+
+    /// <summary>The messages of different nodes are not ordered, so one node leads all keys.</summary>
+    [Theory]
+    [InlineData(RedisCluster.Default)]
+    [InlineData(RedisCluster.Strong)]
+    public void A_script_publishes_before_the_other_commands_of_its_MULTI(string bucket) => Run(nodes: 1, async (_, cluster) =>
+    {
+        var subscriber = await cluster.Connect(0);
+        var client = await cluster.Connect(0, bucket);
+        await subscriber.Ask("SUBSCRIBE news");
+        for (var key = 0; key < 6; key++)
+        {
+            client.Send(
+                "MULTI", $"EVAL return{{redis.call('SET',KEYS[1],1),redis.call('PUBLISH','news','script')}} 1 key{key}",
+                "SET other 1", "PUBLISH news plain", "EXEC");
+            await client.Receive(5);
+
+            Assert.Equal(["script", "plain"], (await subscriber.Receive(2)).Select(message => message.Texts[^1]));
+        }
+    });
+
+    /// <summary>The first wait ends in the leader's queue. The second outlasts it, and continues at the replica.</summary>
+    [Theory]
+    [InlineData(150)]
+    [InlineData(1500)]
+    public void A_write_that_waits_for_a_reservation_keeps_its_time_to_live(int milliseconds) => Run(async (world, cluster) =>
+    {
+        var client = await cluster.Connect(1);
+        await client.Expect("SET a 0", "+OK");
+        var transaction = new OpenTransaction(cluster.Nodes.Listener(0)!.Spaces.Gateway);
+        var commands = InvocationCodec.Encode(Transaction.Of([], [CommandSession.InvocationOf(["INCR", "a"])]));
+        Assert.NotNull((await transaction.Hold([new TransactionPart(CrossPartitionSession.KeyOf("a"), commands)])).Replies);
+        var written = client.Expect("SET a later PX 100", "+OK");
+        await world.Delay(TimeSpan.FromMilliseconds(milliseconds));
+
+        Assert.NotNull((await transaction.Commit([], [])).Replies);
+        await written;
+
+        await client.Expect("GET a", "$later");
+        await world.Delay(Second / 10);
+        await client.Expect("EXISTS a", ":0");
     });
 
     private static void SlowDownSyncs(RedisCluster cluster)

@@ -30,6 +30,9 @@ internal sealed record TransactionCall(
     /// <summary>Whether a rejected part leaves the transaction open. Its caller must then repeat the call, or abort.</summary>
     public bool SurvivesRejection { get; init; }
 
+    /// <summary>Whether a commit is reported only after its parts, whose leaders announce its changes and messages.</summary>
+    public bool AwaitsFinish { get; init; }
+
     /// <summary>The time to wait before its first steps.</summary>
     public TimeSpan Delay { get; init; }
 }

@@ -331,7 +331,8 @@ internal sealed class TransactionCoordinator(
 
         // A partition may have failed the transaction by being unavailable. Its release would delay the error by another timeout.
         var isFinalFailure = outcome is TransactionOutcome.NotDone { Reason: not CommandFailure.Contention };
-        if (_inFlight == 0 || isFinalFailure || outcome is TransactionOutcome.Done) Outcome = outcome;
+        var isReportedEarly = outcome is TransactionOutcome.Done && !_call.AwaitsFinish;
+        if (_inFlight == 0 || isFinalFailure || isReportedEarly) Outcome = outcome;
     }
 
     private bool IsInSecondBucket(BucketKey key) => key.Bucket == SecondBucket?.Name;

@@ -155,7 +155,8 @@ internal sealed class TransactionsActor : ReceiveActor
         var hasReplied = false;
         var hasSentSteps = false;
         foreach (var part in call.Parts) isContended |= (_users[part.Key] = _users.GetValueOrDefault(part.Key) + 1) > 1;
-        transaction.Accept(isContended ? call with { IsContended = true } : call, deadline);
+        isContended |= call.IsContended;
+        transaction.Accept(call with { IsContended = isContended, AwaitsFinish = run.AwaitsFinish }, deadline);
         Drive(transaction, _ =>
         {
             if (hasReplied || transaction.Outcome is not { } outcome) return;
@@ -269,6 +270,9 @@ internal sealed class TransactionsActor : ReceiveActor
 
         /// <inheritdoc cref="ClientProtocol.RunCommand.IsInspection"/>
         public bool IsInspection { get; init; }
+
+        /// <inheritdoc cref="TransactionCall.AwaitsFinish"/>
+        public bool AwaitsFinish { get; init; }
     }
 
     /// <param name="Outcome">Null if the node was too busy to begin.</param>
