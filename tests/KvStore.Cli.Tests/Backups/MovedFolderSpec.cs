@@ -58,7 +58,8 @@ public sealed class MovedFolderSpec : IDisposable
         Assert.Equal(BackupFolder.Missing, Assert.Throws<BackupException>(() => _cluster.Restart()).Detail);
         Assert.Single(ArchiveVerification.Run(folder).Damaged);
 
-        foreach (var chunk in folder.Objects.List(LogIndex.Folder).ToList()) _cluster.Disk.Delete($"/archive/{chunk}");
+        foreach (var chunk in folder.Objects.List(LogIndex.Folder).ToList())
+            _cluster.Disk.Delete($"/archive/{LogIndex.Folder}/{chunk}");
         _cluster.Restart();
         Assert.Equal("c c c", _cluster.ValuesAt(await _cluster.Round("c", rounds: 2)));
         Assert.Empty(ArchiveVerification.Run(_cluster.Folder).Damaged);
