@@ -26,7 +26,20 @@ internal static class StoredClusterStart
                 var ended = await cluster.Kv(
                     "up", "--restore", backup, "--port-offset", $"{StoredCluster.PortOffset}", "--detach", "--yes");
                 Directory.Delete(backup, recursive: true);
-                ended.EnsureSuccess("kv up");
+                ended.EnsureRestored(stored, "kv up");
             });
+    }
+
+    /// <summary>Checks the exit code of a restore, which is 4 if the backup was taken during the import of a journal.</summary>
+    public static void EnsureRestored(this Ended ended, StoredCluster stored, string command)
+    {
+        if (!stored.HasUnfinishedImport)
+        {
+            ended.EnsureSuccess(command);
+            return;
+        }
+
+        Assert.True(ended.ExitCode == 4, $"{command} ended with exit code {ended.ExitCode}: {ended.Errors}");
+        Assert.Contains("the journal in bucket 'journal-sql' was being imported", ended.Errors, StringComparison.Ordinal);
     }
 }

@@ -88,7 +88,7 @@ public sealed class UpgradeSpec : IAsyncLifetime
         stored.UnpackBackupTo(backup);
 
         (await Programs.Kv("verify", backup)).EnsureSuccess("kv verify");
-        (await _cluster.Kv("restore", backup, "--with-caches")).EnsureSuccess("kv restore");
+        (await _cluster.Kv("restore", backup, "--with-caches")).EnsureRestored(stored, "kv restore");
 
         await ValuesAre(stored.Answers);
         if (!stored.HasAccounts) return;

@@ -42,6 +42,9 @@ internal sealed record StoredCluster(string Release, string Folder, int Nodes)
     /// <summary>Whether cluster-with-sites.sh has written it.</summary>
     public bool HasSites => this == Fourth || this == Fifth;
 
+    /// <summary>Whether it was stored during the import of a journal, which cluster-with-sites.sh leaves open.</summary>
+    public bool HasUnfinishedImport => HasSites;
+
     /// <summary>The settings that are not in the nodes' files, as environment variables.</summary>
     public string[] Variables => HasAccounts ? [$"KV_STORE__CLUSTER__SECRET={Secret}"] : [];
 
