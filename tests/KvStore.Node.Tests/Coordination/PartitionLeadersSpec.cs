@@ -3,9 +3,11 @@ using KvStore.Commands;
 using KvStore.Commands.Codecs;
 using KvStore.Core;
 using KvStore.Core.Calls;
+using KvStore.Core.Coordination;
 using KvStore.Core.Elections;
 using KvStore.Core.Identity;
 using KvStore.Core.Paxos;
+using KvStore.Core.Placement;
 using KvStore.Node.Actors;
 using KvStore.Node.Calls;
 using KvStore.Node.Clocks;
@@ -26,8 +28,7 @@ public sealed class PartitionLeadersSpec : ActorSpec
 {
     private readonly RequestContext _context;
     private readonly PartitionLeaders _leaders;
-    private readonly List<QuorumBatch> _started = [];
-    private Exception? _failure;
+    private readonly RecordedOutput _output = new();
     private ulong _requests;
 
     public PartitionLeadersSpec() : base(TestNodes.ConfigOf(TestNodes.Alone))
@@ -46,30 +47,29 @@ public sealed class PartitionLeadersSpec : ActorSpec
             Clock = NodeClock.Get(Sys),
             LeaderGate = new LeaderGate(RequestMemory.Unlimited(), maxCommands: 3),
         };
-        _leaders = new PartitionLeaders(
-            _context, TestActor, NoLogger.Instance, batch => _started.Add(_failure is null ? batch : throw _failure));
+        _leaders = new PartitionLeaders(_context, TestActor, NoLogger.Instance, _output);
     }
 
     [Fact]
     public void A_leader_that_throws_is_replaced_alone_and_frees_its_slots()
     {
         Assert.True(Increment(partition: 0));
-        _failure = new InvalidOperationException("planted");
+        _output.Failure = new InvalidOperationException("planted");
         Assert.True(Increment(partition: 1));
-        _failure = null;
+        _output.Failure = null;
 
         Assert.True(Increment(partition: 1));
-        Assert.Equal(2, _started.Count);
+        Assert.Equal(2, _output.Batches.Count);
         // The other leader still knows that its key is in a batch.
         Assert.True(Increment(partition: 0));
-        Assert.Equal(2, _started.Count);
+        Assert.Equal(2, _output.Batches.Count);
         Assert.False(Increment(partition: 1));
     }
 
     [Fact]
     public void A_violated_invariant_reaches_the_coordinator()
     {
-        _failure = new InvariantViolationException("planted");
+        _output.Failure = new InvariantViolationException("planted");
         Assert.Throws<InvariantViolationException>(() => Increment(partition: 0));
     }
 
@@ -84,5 +84,24 @@ public sealed class PartitionLeadersSpec : ActorSpec
         var mandate = new Mandate(new Term(1, _context.Self), list);
         var envelope = new RequestEnvelope(command, RequestOrigin.Client, TestActor) { Mandate = mandate };
         return _leaders.TryRun(list.Partition, new LeaderRun(envelope, bucket, TimeSpan.Zero));
+    }
+
+    private sealed class RecordedOutput : ILeaderOutput
+    {
+        public List<QuorumBatch> Batches { get; } = [];
+
+        public Exception? Failure { get; set; }
+
+        public void AddCommands(QuorumBatch commands)
+        {
+            if (Failure is not null) throw Failure;
+            Batches.Add(commands);
+        }
+
+        public void AddCommit(PreferenceList preferenceList, BatchProtocol.PartCommit commit) =>
+            Assert.Fail("These tests run no transactions.");
+
+        public void AddWrite(PreferenceList preferenceList, Quorum quorum, in QuorumWrite.Write write) =>
+            Assert.Fail("These tests run no plain writes.");
     }
 }

@@ -97,13 +97,13 @@ public sealed class QuorumReadBatchSpec : ActorSpec
     }
 
     [Fact]
-    public void Different_replies_are_merged_without_asking_again_and_then_repaired()
+    public void Different_replies_are_merged_without_asking_again_and_confirmed_by_the_third_replica()
     {
         Reply(0, Stored(0, version: 2));
         Reply(1, Stored(0, version: 1));
 
-        Assert.True(ExpectDone(0).State.StateEquals(State(2)));
         AnswerAlone(2, version: 2);
+        Assert.True(ExpectDone(0).State.StateEquals(State(2)));
         Assert.True(_primaries[1].Link.ExpectMsg<ReplicaProtocol.StoreReplica>().Set.StateEquals(State(2)));
     }
 
@@ -179,10 +179,10 @@ public sealed class QuorumReadBatchSpec : ActorSpec
         Reply(0, Stored(0, version: 1));
 
         AnswerAlone(1, version: 2);
+        AnswerAlone(2, version: 2);
         var result = ExpectDone(0).State;
         Assert.True(result.StateEquals(State(2)));
         Assert.Equal(ValueBytes, result.ValueBytes());
-        AnswerAlone(2, version: 2);
         Assert.Equal(ValueBytes, _primaries[0].Link.ExpectMsg<ReplicaProtocol.StoreReplica>().Set.ValueBytes());
     }
 
