@@ -20,8 +20,8 @@ public sealed partial class DocumentedCommandsSpec
         Assert.True(shown.Count > 80, $"{shown.Count} are too few to be all");
         var wrong = (
             from command in shown
-            let parsed = kv.Parse(command.Line, TypedLine.Literally)
-            let problems = parsed.Errors.Select(error => error.Message).Append(TypedLine.MistakeIn(parsed))
+            let parsed = kv.Parse(command.Line, StrictParsing.Literally)
+            let problems = parsed.Errors.Select(error => error.Message).Append(StrictParsing.MistakeIn(parsed))
             let errors = problems.OfType<string>().Where(IsWrong).ToList()
             where errors.Count > 0
             select $"{command.Page}: kv {command.Line}: {string.Join(' ', errors)}").ToList();

@@ -24,7 +24,7 @@ internal static class Suggestions
             ? Math.Min(number, line.Length)
             : line.Length;
         var begun = line[..place].Split(' ')[^1];
-        return root.Parse(line, TypedLine.Literally).GetCompletions(place).Select(found => found.InsertText ?? found.Label)
+        return root.Parse(line, StrictParsing.Literally).GetCompletions(place).Select(found => found.InsertText ?? found.Label)
             // There are many options, so suggest them only after a hyphen.
             .Where(text => text.StartsWith(begun, StringComparison.Ordinal) && text.StartsWith('-') == begun.StartsWith('-'));
     }

@@ -5,7 +5,7 @@ using KvStore.Cli.Commands;
 namespace KvStore.Cli.Help;
 
 /// <summary>Keeps the parser's conveniences from giving a command line another meaning than the user has typed.</summary>
-internal static class TypedLine
+internal static class StrictParsing
 {
     private const string AsArgument = "If it is meant as an argument, put it after --.";
 

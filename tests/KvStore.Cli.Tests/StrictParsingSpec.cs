@@ -6,7 +6,7 @@ namespace KvStore.Cli;
 
 /// <summary>A command works with the arguments that were typed, or refuses them.</summary>
 [Collection(nameof(JsonOutputSpec))]
-public sealed class TypedLineSpec
+public sealed class StrictParsingSpec
 {
     [Fact]
     public async Task An_argument_that_begins_with_an_at_sign_names_no_file()
@@ -42,10 +42,10 @@ public sealed class TypedLineSpec
     [InlineData("console kv status --verbose")]
     public void An_unambiguous_line_is_accepted(string line)
     {
-        var parsed = AllCommands.Create().Parse(line, TypedLine.Literally);
+        var parsed = AllCommands.Create().Parse(line, StrictParsing.Literally);
 
         Assert.Empty(parsed.Errors);
-        Assert.Null(TypedLine.MistakeIn(parsed));
+        Assert.Null(StrictParsing.MistakeIn(parsed));
     }
 
     [Theory]
