@@ -48,7 +48,8 @@ public sealed class PipelineOrderSpec(ITestOutputHelper output) : IDisposable
     [Fact]
     public async Task The_checker_accepts_the_cluster_port()
     {
-        await using var nodes = await NodeGroup.Up(nodes: 3, TestPorts.OffsetOf(nameof(PipelineOrderSpec)));
+        await using var nodes = await NodeGroup.Up(
+            nodes: 3, TestPorts.OffsetOf(nameof(PipelineOrderSpec)), "kv-store.listeners.resp.cluster.enabled = on");
         IPEndPoint[] ports = [.. nodes.Nodes.Select(node => new IPEndPoint(IPAddress.Loopback, node.ClusterPort))];
 
         Assert.Empty(await CheckLongHistory(ports, "READONLY"));
