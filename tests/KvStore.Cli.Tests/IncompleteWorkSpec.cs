@@ -35,6 +35,19 @@ public sealed class IncompleteWorkSpec : IAsyncLifetime
     }
 
     [Theory]
+    [InlineData("account disable app --json")]
+    [InlineData("bucket create carts --json")]
+    public async Task The_outcome_of_a_change_is_done_only_if_every_member_has_applied_it(string line)
+    {
+        string[] unconfirmed = [Absent];
+        _cluster.Reply = (_, _) => new { outcome = "done", unconfirmed };
+        Assert.Contains("\"outcome\":\"incomplete\"", (await _cluster.Kv(line)).Output, StringComparison.Ordinal);
+
+        unconfirmed = [];
+        Assert.Contains("\"outcome\":\"done\"", (await _cluster.Kv(line)).Output, StringComparison.Ordinal);
+    }
+
+    [Theory]
     [InlineData("bucket create carts")]
     [InlineData("bucket empty carts --yes")]
     [InlineData("sites a b c")]

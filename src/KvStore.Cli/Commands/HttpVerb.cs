@@ -1,5 +1,6 @@
 using System.CommandLine;
 using System.Text.Json;
+using System.Text.Json.Nodes;
 using KvStore.Cli.Nodes;
 using KvStore.Cli.Output;
 
@@ -70,22 +71,34 @@ internal static class HttpVerb
     /// <summary>Prints the reply to a change, and returns the exit code.</summary>
     public static int Say(VerbContext context, JsonElement answer, Func<JsonElement, string> words)
     {
-        if (context.WantsJson) Json.Write(answer);
-        else Console.WriteLine(words(answer));
+        if (context.WantsJson)
+        {
+            var printed = JsonObject.Create(answer)!;
+            if (!IsAppliedEverywhere(answer)) printed["outcome"] = Json.OutcomeOf(isComplete: false);
+            Json.Write(printed);
+        }
+        else
+        {
+            Console.WriteLine(words(answer));
+        }
+
         return ExitCodeOfChange(context, answer);
     }
+
+    /// <summary>The reply to a change of buckets or sites has a message only if it names members that lack the change.</summary>
+    public static bool IsAppliedEverywhere(JsonElement answer) =>
+        !answer.Items("unconfirmed").Any() && answer.Text("message").Length == 0;
 
     /// <summary>Names the members that have not confirmed a change. One that seems down may be cut off, and serving.</summary>
     public static int ExitCodeOfChange(VerbContext context, JsonElement answer)
     {
-        var nodes = answer.Items("unconfirmed").Select(node => $"node {context.Cluster.NameOf(node.ToString())}").ToList();
+        if (IsAppliedEverywhere(answer)) return ExitCode.Done;
 
-        // The reply to a change of buckets or sites has a message only if it names such members.
+        var nodes = answer.Items("unconfirmed").Select(node => $"node {context.Cluster.NameOf(node.ToString())}").ToList();
         var remark = nodes.Count == 0
             ? answer.Text("message")
             : $"the change is made, but not applied yet at {string.Join(", ", nodes)}. A node applies it when it reaches the "
                 + "others; until then, a running node decides as before. Reconnect or stop these nodes.";
-        if (remark.Length == 0) return ExitCode.Done;
         Remark(remark);
         return ExitCode.Unknown;
     }

@@ -79,7 +79,7 @@ internal sealed partial class WritePlanOptions
             Json.Write(new
             {
                 schema = 1,
-                outcome = request.IsDryRun ? "planned" : "done",
+                outcome = request.IsDryRun ? "planned" : Json.OutcomeOf(!isIncomplete),
                 message,
                 backup = PhysicalPlanning.NameOf(survey.Cut),
                 cluster = $"{ring.Cluster}",

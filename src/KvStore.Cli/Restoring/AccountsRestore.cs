@@ -31,7 +31,8 @@ internal static class AccountsRestore
         try
         {
             var answer = await Apply(manifest, context);
-            return End("done", $"done: the accounts are restored, from ring {answer.Text("epoch")} on", answer);
+            var outcome = Json.OutcomeOf(HttpVerb.IsAppliedEverywhere(answer));
+            return End(outcome, $"done: the accounts are restored, from ring {answer.Text("epoch")} on", answer);
         }
         catch (OperationCanceledException)
         {
