@@ -142,6 +142,9 @@ public sealed class UnfinishedRestoreSpec
         Assert.Equal(3, plan.Unfinished.Count);
         await node.Says($"{Planning("during", "quick.json")} --quick", "wrote");
 
+        var asJson = await node.Kv($"{Planning("during", "other.json")} --json", ExitCode.Unknown);
+        Assert.Contains("\"outcome\":\"incomplete\"", asJson, StringComparison.Ordinal);
+
         string Planning(string backup, string file) => $"restore {node.PathOf(backup)} --write-plan {node.PathOf(file)} --yes";
     }
 
