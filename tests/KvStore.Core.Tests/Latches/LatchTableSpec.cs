@@ -32,6 +32,24 @@ public sealed class LatchTableSpec
         Assert.Contains(_table.Granted, granted => granted.Holders.SequenceEqual([runs[0], runs[2]]));
     }
 
+    [Theory]
+    [InlineData(false, 2)]
+    [InlineData(true, 1)]
+    public void A_run_joins_a_claim_that_waits_for_another_node_unless_a_later_one_waits_for_it(bool hasSuccessor, int holders)
+    {
+        _table.OnAnnounced(Other, new LatchAnnouncement(1, [A]), TimeSpan.Zero);
+        _table.AddRun([A], new Holder(), TimeSpan.Zero);
+        var stamp = Assert.Single(_table.Announce([Other])).Stamp;
+        if (hasSuccessor) _table.OnAnnounced(Other, new LatchAnnouncement(stamp + 1, [A]), TimeSpan.Zero);
+
+        _table.AddRun([A], new Holder(), TimeSpan.Zero);
+        var repeated = _table.Announce([Other]);
+        _table.OnReleased(Other, 1);
+        _table.OnGranted(Other, repeated.IsEmpty ? stamp : repeated[0].Stamp);
+
+        Assert.Equal(holders, Assert.Single(_table.Granted).Holders.Count);
+    }
+
     [Fact]
     public void A_read_waits_only_for_the_runs_that_were_there_before_it()
     {

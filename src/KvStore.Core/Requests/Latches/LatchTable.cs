@@ -60,12 +60,13 @@ internal sealed class LatchTable(NodeId self)
         _own.HasConflict(keys) || _ofPeers.HasConflict(keys) || _lone.HasConflict(keys);
 
     /// <summary>
-    /// Claims the latches of a run. It joins a conflicting claim that has not been announced, so that the runs on a hot key take
-    /// one turn together.
+    /// Claims the latches of a run. It joins a conflicting claim that has not been announced, or that is last in line, so that
+    /// the runs on a hot key take one turn together.
     /// </summary>
     public void AddRun(ReadOnlySpan<LatchKey> keys, ILatchHolder holder, TimeSpan now)
     {
         var conflicts = ConflictsIn(_own, keys);
+        if (conflicts.Find(IsLastInLine) is { } last && _ofPeers.HasConflict(keys)) Withdraw(last);
         if (YoungestGathering(conflicts) is { KeyCount: < MaxGatheredKeys } claim)
         {
             claim.Users++;
@@ -241,6 +242,10 @@ internal sealed class LatchTable(NodeId self)
     private static bool IsOlder(LatchClaim one, LatchClaim other) =>
         one.Stamp == other.Stamp ? one.Node < other.Node : one.Stamp < other.Stamp;
 
+    /// <summary>Whether a claim would keep its place, and delay no other, if it were announced again.</summary>
+    private static bool IsLastInLine(LatchClaim claim) =>
+        claim is { State: Phase.Waiting, Dependents: null, KeyCount: < MaxGatheredKeys };
+
     private static LatchClaim? YoungestGathering(List<LatchClaim> claims)
     {
         LatchClaim? youngest = null;
@@ -264,6 +269,18 @@ internal sealed class LatchTable(NodeId self)
         var claim = new LatchClaim(kind, node, now) { Stamp = stamp };
         claim.Place = _byAge.AddLast(claim);
         return claim;
+    }
+
+    /// <summary>
+    /// Lets an announced claim gather again. That cannot starve it, because each time a run of another connection joins it.
+    /// </summary>
+    private void Withdraw(LatchClaim claim)
+    {
+        _announced.Remove(claim.Stamp);
+        _toRelease.Add(claim.Stamp);
+        claim.State = Phase.Gathering;
+        claim.Stamp = ++_gathered;
+        claim.AwaitedNodes = null;
     }
 
     /// <summary>The result is valid until the next call.</summary>
