@@ -7,17 +7,15 @@ namespace KvStore.Commands.Transactions;
 /// Consecutive commands of one connection on one key, as one request: <c>KV.SEQUENCE key command...</c>. They share a write and
 /// a retry, so no failure can reorder them. It runs as many as fit, and replies with the list of their replies. Its sender
 /// continues with the rest.
-/// <para>Invariants: (1) each command has the result that it would have alone; (2) the reply to several commands that may write
-/// is small enough for the replicas to cache, so a failover loses no reply that it would not lose without the sequence.</para>
+/// <para>Invariants: (1) each command has the result that it would have alone; (2) the reply to several commands is small enough
+/// for any port to accept without a reservation, and for the replicas to cache, so a failover loses no reply that it would not
+/// lose without the sequence.</para>
 /// </summary>
 internal sealed record CommandSequence : MultiKeyCommand
 {
     public const string Name = "KV.SEQUENCE";
 
     internal static readonly CommandTableEntry[] All = [CommandTableEntry.Internal(Name, -3, KeyPositions.One, Parse)];
-
-    /// <summary>The size of the replies to reads, which are never cached. Any port accepts that without a reservation.</summary>
-    private const int MaxReadBytes = 4 * 1024;
 
     /// <summary>No further command runs after this much work, because the key's partition waits meanwhile.</summary>
     private const int MaxSteps = 1_000_000, MaxBytesPut = 1 << 20;
@@ -48,7 +46,7 @@ internal sealed record CommandSequence : MultiKeyCommand
     public override Reply Run(KeyValues keys, CommandContext at)
     {
         List<Reply> replies = [];
-        var bytesLeft = (IsRead ? MaxReadBytes : ReplyCache.MaxReplyBytes) - ReplyCollector.SizeOf(new Reply.List([]));
+        var bytesLeft = ReplyCache.MaxSequenceBytes - ReplyCollector.SizeOf(new Reply.List([]));
         var bytesPut = 0L;
         foreach (var (invocation, command) in _commands)
         {

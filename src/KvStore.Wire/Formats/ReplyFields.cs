@@ -22,7 +22,7 @@ internal static class ReplyFields
         : [];
 
     private static CachedReply Answer(this ref WireReader reader) =>
-        new(reader.Request(), reader.Bytes(ReplyCache.MaxReplyBytes));
+        new(reader.Request(), reader.Bytes(ReplyCache.MaxSequenceBytes));
 
     public static void LaterRequests(this WireWriter writer, ImmutableArray<RequestId> requests) =>
         writer.List(requests, static (target, request) => target.Request(request));

@@ -79,7 +79,7 @@ public sealed class ReplyCacheSpec
     [Fact]
     public void For_a_large_reply_only_the_fact_of_completion_is_cached()
     {
-        _memory.Remember([new CachedReply(new RequestId(1, 1), new byte[ReplyCache.MaxReplyBytes + 1])], TimeSpan.Zero);
+        _memory.Remember([new CachedReply(new RequestId(1, 1), new byte[ReplyCache.MaxSequenceBytes + 1])], TimeSpan.Zero);
         Assert.True(_memory.TryFind(new RequestId(1, 1), out var answer));
         Assert.True(answer.IsEmpty);
     }

@@ -223,7 +223,8 @@ internal sealed class CommandBatch(ImmutableArray<BatchKey> keys, BucketDefiniti
 
             var hasRun = TryRun(call, time);
             if (!hasRun) continue;
-            _replies[ran] = new CachedReply(call.Request, ReplyCache.Cacheable(ToCache(call)));
+            var maxBytes = call.Function.IsSequence ? ReplyCache.MaxSequenceBytes : ReplyCache.MaxReplyBytes;
+            _replies[ran] = new CachedReply(call.Request, ReplyCache.Cacheable(ToCache(call), maxBytes));
             ran++;
         }
         if (ran < _replies.Length) Array.Resize(ref _replies, ran);

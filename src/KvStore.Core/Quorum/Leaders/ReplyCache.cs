@@ -9,8 +9,8 @@ namespace KvStore.Core.Leaders;
 /// <para>A session reports the sequence number up to which it has received its replies. Those settled replies are evicted first,
 /// so that a fast sender does not displace replies that a slow one may still need.</para>
 /// <para>Invariants: (1) an unsettled reply stays for <see cref="KeepFor"/>, unless the cache exceeds <see cref="MaxReplies"/> or
-/// <see cref="MaxBytes"/> or the budget, and evicts the oldest; (2) for a reply over <see cref="MaxReplyBytes"/> bytes, only the
-/// fact that the command ran is kept.</para>
+/// <see cref="MaxBytes"/> or the budget, and evicts the oldest; (2) for a reply over <see cref="MaxReplyBytes"/> bytes, or
+/// <see cref="MaxSequenceBytes"/> for a sequence, only the fact that the command ran is kept.</para>
 /// </summary>
 internal sealed class ReplyCache(ReplyBudget budget)
 {
@@ -20,6 +20,9 @@ internal sealed class ReplyCache(ReplyBudget budget)
     public const int MaxReplies = 20_000;
     public const int MaxBytes = 4 * 1024 * 1024;
     public const int MaxReplyBytes = 1024;
+
+    /// <summary>The limit for the replies of a connection's consecutive commands on one key, which share a request.</summary>
+    public const int MaxSequenceBytes = 4 * 1024;
 
     /// <summary>The estimated memory of a reply without its bytes, and of a session without its replies.</summary>
     private const int ReplyBytes = 96, SessionBytes = 256;
@@ -42,8 +45,8 @@ internal sealed class ReplyCache(ReplyBudget budget)
     public RecentConflicts RecentConflicts { get; } = new();
 
     /// <summary>Returns the reply as it is cached: empty if it is too long.</summary>
-    public static ReadOnlyMemory<byte> Cacheable(ReadOnlyMemory<byte> answer) =>
-        answer.Length <= MaxReplyBytes ? answer : default;
+    public static ReadOnlyMemory<byte> Cacheable(ReadOnlyMemory<byte> answer, int maxBytes) =>
+        answer.Length <= maxBytes ? answer : default;
 
     public bool TryFind(RequestId request, out ReadOnlyMemory<byte> answer)
     {
@@ -86,7 +89,7 @@ internal sealed class ReplyCache(ReplyBudget budget)
         if (Count == 0) budget.Track(this);
         foreach (var (request, answer) in answers)
         {
-            var kept = Cacheable(answer).Span;
+            var kept = Cacheable(answer, MaxSequenceBytes).Span;
             if (!_sessions.TryGetValue(request.Session, out var session))
             {
                 _sessions.Add(request.Session, session = new ReplyQueue());

@@ -18,7 +18,7 @@ internal static class ReplyWithKeys
         var fields = new FieldBuffer();
         fields.Number(Format);
         fields.Keys(undeclared);
-        fields.Bytes(ReplyCache.Cacheable(reply).Span);
+        fields.Bytes(ReplyCache.Cacheable(reply, ReplyCache.MaxReplyBytes).Span);
         if (fields.Written.Length <= ReplyCache.MaxReplyBytes) return fields.Written;
         return reply.IsEmpty ? new[] { Format } : Encode(undeclared, reply: default);
     }

@@ -99,6 +99,9 @@ internal interface IKeyFunction
     /// <summary>Whether it is read-only. Its reply is then not cached, and a retry runs again.</summary>
     bool OnlyReads => false;
 
+    /// <summary>Whether it replies for several commands, so that a longer reply is cached.</summary>
+    bool IsSequence => false;
+
     /// <summary>Whether its result does not merge with a concurrent one, so that split-brain protection applies to it.</summary>
     bool NeedsMajority => false;
 

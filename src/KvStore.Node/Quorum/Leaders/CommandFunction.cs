@@ -38,6 +38,8 @@ internal sealed class CommandFunction(ReceivedCommand command, CommandContext in
 
     public bool OnlyReads => command.Command.IsRead;
 
+    public bool IsSequence => command.Command is CommandSequence;
+
     public bool NeedsMajority { get; } = command.NeedsMajority;
 
     public bool MayRunLong { get; } = IsLong(command.Command, command.Name);
