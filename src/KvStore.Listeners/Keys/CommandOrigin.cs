@@ -26,6 +26,12 @@ internal sealed class CommandOrigin
     /// <summary>Completed once the command is in its lane, so that the next script of the sequence may start.</summary>
     public TaskCompletionSource? Queued { get; set; }
 
+    /// <summary>
+    /// Is called once a transaction has reserved all its keys, possibly more than once. Any later request on them waits for its
+    /// decision, so it needs its latches no longer. Null unless that transaction is all that the command does.
+    /// </summary>
+    public Action? OnPrepared { get; set; }
+
     /// <summary>Whether the command may set <see cref="WantsLatches"/>.</summary>
     public bool MayWantLatches { get; set; }
 

@@ -14,6 +14,9 @@ internal sealed class CrossPartitionRunner(KeyValueGateway gateway)
     /// <inheritdoc cref="CommandOrigin.IsInspection"/>
     public bool IsInspection { get; init; }
 
+    /// <inheritdoc cref="CommandOrigin.OnPrepared"/>
+    public Action? OnPrepared { get; init; }
+
     /// <summary>
     /// Whether keys that share a partition by chance need no transaction. In an available bucket, a command with an unknown
     /// outcome can appear later, and a guarantee must not depend on the hashes of the keys.
@@ -38,7 +41,12 @@ internal sealed class CrossPartitionRunner(KeyValueGateway gateway)
             return outcome.TryGet(out var reply, out _) && reply is Reply.List only ? transaction.Gather([only]) : outcome;
         }
 
-        var open = new OpenTransaction(gateway) { IsInspection = IsInspection, HasScript = transaction.HasScript };
+        var open = new OpenTransaction(gateway)
+        {
+            IsInspection = IsInspection,
+            HasScript = transaction.HasScript,
+            OnPrepared = OnPrepared,
+        };
         if (hasManyKeys) open.ExtendTimeout();
         var result = await open.Run(PartsOf(bucket, transaction), cancelled);
         return result.Replies is { } replies ? transaction.Gather(replies) : result.ToFailure();

@@ -35,8 +35,6 @@ internal sealed class MultiKeyRunner(KeyValueGateway gateway, Func<Ring> ring, K
         $"an atomic operation can have at most {CommandLimits.MaxAtomicBytes} bytes; nothing was done. Send less at a time.");
 
     private readonly LocalEvaluations _local = new(gateway.Admission, gateway.LeaderGate.Meter, gateway.Time);
-    private readonly CrossPartitionRunner _acrossPartitions = new(gateway);
-    private readonly CrossPartitionRunner _inspectingAcrossPartitions = new(gateway) { IsInspection = true };
     private readonly ScriptPublisher _publisher = new(gateway.PubSub);
     private readonly MoveLanes _moves = new(gateway);
     private readonly CommandLanes _scatterLanes = new(gateway, new ScatterRunner(gateway, ring));
@@ -214,7 +212,11 @@ internal sealed class MultiKeyRunner(KeyValueGateway gateway, Func<Ring> ring, K
             return TooMany;
         var split = transaction.Split(PartitionOf);
         origin?.Partitions = split.PartCount;
-        var runner = origin is { IsInspection: true } ? _inspectingAcrossPartitions : _acrossPartitions;
+        var runner = new CrossPartitionRunner(gateway)
+        {
+            IsInspection = origin is { IsInspection: true },
+            OnPrepared = origin?.OnPrepared,
+        };
         return await runner.Run(bucket, split, cancelled);
     }
 

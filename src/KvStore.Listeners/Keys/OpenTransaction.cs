@@ -50,6 +50,9 @@ internal sealed class OpenTransaction(KeyValueGateway gateway)
     /// <summary>Whether it belongs to a script that lists keys. The writes of its bucket are paused for that script.</summary>
     public bool IgnoresPauses { get; init; }
 
+    /// <inheritdoc cref="TransactionsActor.Run.OnPrepared"/>
+    public Action? OnPrepared { get; init; }
+
     /// <summary>Allows the time that very many keys need.</summary>
     public void ExtendTimeout() =>
         Timeout = TimeSpan.FromTicks(Math.Min(Extension * gateway.MaxBudget.Ticks, WireLimits.MaxBudget.Ticks));
@@ -58,7 +61,7 @@ internal sealed class OpenTransaction(KeyValueGateway gateway)
     /// <param name="parts">The parts, in partition order.</param>
     /// <param name="cancelled">Ends the wait, but not the transaction.</param>
     public Task<PartReplies> Run(IEnumerable<TransactionPart> parts, CancellationToken cancelled) =>
-        Call(new TransactionsActor.Run([.. parts], Timeout), cancelled);
+        Call(new TransactionsActor.Run([.. parts], Timeout) { OnPrepared = OnPrepared }, cancelled);
 
     /// <summary>Prepares parts. The first call waits for their keys; a later one only if that cannot deadlock.</summary>
     public Task<PartReplies> Hold(IEnumerable<TransactionPart> parts, bool isContended = true) =>

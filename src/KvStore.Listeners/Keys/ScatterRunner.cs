@@ -34,7 +34,11 @@ internal sealed class ScatterRunner(KeyValueGateway gateway, Func<Ring> ring) : 
             return OutcomesOf(group, read);
         var commands = Split([], group.Select(static call => call.Invocation), PartitionOf);
         group[0].RunsLong = commands.KeyCount > BatchLimits.MaxKeys;
-        var runner = new CrossPartitionRunner(gateway) { IsInspection = IsInspection(group) };
+        var runner = new CrossPartitionRunner(gateway)
+        {
+            IsInspection = IsInspection(group),
+            OnPrepared = () => group.ForEach(static call => call.Origin?.OnPrepared?.Invoke()),
+        };
         return OutcomesOf(group, await runner.Run(bucket, commands, CancellationToken.None));
     }
 

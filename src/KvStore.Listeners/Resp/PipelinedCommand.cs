@@ -20,6 +20,7 @@ internal sealed class PipelinedCommand(RespPipeline pipeline, string name, RespV
     /// <summary>The reply, or an <see cref="ExceptionDispatchInfo"/>.</summary>
     private object? _result;
     private volatile bool _hasBlocked;
+    private bool _isPlaced;
     private volatile CommandReplies? _replies;
 
     /// <summary>The command's name, or "unknown".</summary>
@@ -131,6 +132,12 @@ internal sealed class PipelinedCommand(RespPipeline pipeline, string name, RespV
     /// <summary>The reply writer rethrows the exception, which ends the connection.</summary>
     public void OnFailure(Exception failure) => Finish(Captured(failure), RespReply.Null, pipeline.Time.GetTimestamp());
 
+    /// <inheritdoc cref="CommandOrigin.OnPrepared"/>
+    public void OnPrepared()
+    {
+        if (Run is { } run) Place(run);
+    }
+
     public void Block() => (Duration, _hasBlocked) = (pipeline.Time.GetElapsedTime(StartedAt), true);
 
     public void Finish(RespReply reply) => Finish(reply, reply, pipeline.Time.GetTimestamp());
@@ -163,11 +170,21 @@ internal sealed class PipelinedCommand(RespPipeline pipeline, string name, RespV
         var end = Interlocked.Exchange(ref _end, Finished);
 
         // The run ends first, so that the client's next command finds the connection idle.
-        var run = Run;
-        Run = null;
-        run?.OnFinished();
+        if (Run is { } run)
+        {
+            Run = null;
+            run.OnFinished();
+            Place(run);
+        }
+
         pipeline.OnFinished();
         end?.SetResult();
+    }
+
+    private void Place(PipelineRun run)
+    {
+        var wasPlaced = Interlocked.Exchange(ref _isPlaced, true);
+        if (!wasPlaced) run.OnPlaced();
     }
 
     /// <summary>The reply writer may never see the exception, if the client has left.</summary>

@@ -9,6 +9,7 @@ using KvStore.Core.Latches;
 using KvStore.Node.Transactions;
 using KvStore.Simulator.Machines;
 using KvStore.Simulator.Redis;
+using KvStore.Simulator.Worlds;
 using KvStore.Wire;
 using static KvStore.Simulator.Tests.Redis.RedisScript;
 
@@ -25,6 +26,8 @@ public sealed class LatchesSpec
     private const int SlowLines = 1 + (3 * Slow);
 
     private static readonly TimeSpan Failover = 0.6 * Second;
+    private static readonly TimeSpan SlowSync = Second / 20;
+    private static readonly string[] TwoPartitions = ["MULTI", "SET a 1", "SET b 1", "EXEC"];
 
     [Fact]
     public void A_woken_worker_finds_the_data_of_its_job() => Run(async (_, cluster) =>
@@ -253,6 +256,30 @@ public sealed class LatchesSpec
     });
 
     [Fact]
+    public void A_write_shares_a_sync_with_the_decision_of_the_transaction_before_it() => Run(async (world, cluster) =>
+    {
+        var client = await ConnectWithSlowSyncs(world, cluster);
+        client.Send(TwoPartitions);
+        await world.Delay(SlowSync / 2);
+
+        client.Send("SET other 1");
+
+        Assert.InRange(await world.Time(client.Receive(TwoPartitions.Length + 1)), SlowSync, 2 * SlowSync);
+    });
+
+    [Fact]
+    public void A_message_is_published_after_the_decision_of_the_transaction_before_it() => Run(async (world, cluster) =>
+    {
+        var subscriber = await cluster.Connect(0);
+        await subscriber.Ask("SUBSCRIBE done");
+        var client = await ConnectWithSlowSyncs(world, cluster);
+
+        client.Send([.. TwoPartitions, "PUBLISH done 1"]);
+
+        Assert.InRange(await world.Time(subscriber.Receive()), 2 * SlowSync, 3 * SlowSync);
+    });
+
+    [Fact]
     public void A_shared_request_applies_the_default_time_to_live() => Run(async (_, cluster) =>
     {
         await CreateCache(cluster);
@@ -263,6 +290,16 @@ public sealed class LatchesSpec
 
         await client.Expect("TTL k", ":100");
     });
+
+    /// <summary>The leaders of the keys are elected first, which takes syncs too.</summary>
+    private static async Task<RedisConnection> ConnectWithSlowSyncs(World world, RedisCluster cluster)
+    {
+        var client = await cluster.Connect(0);
+        await SendTogether(client, [.. TwoPartitions, "SET other 0"]);
+        await world.Delay(Second);
+        for (var node = 0; node < 3; node++) cluster.Nodes.Machine(node).SyncDelay = SlowSync;
+        return client;
+    }
 
     private static Task CreateCache(RedisCluster cluster)
     {

@@ -65,6 +65,9 @@ internal sealed class TransactionCoordinator(
     /// <summary>Whether another call may follow.</summary>
     public bool IsOpen => _phase < Phase.Deciding;
 
+    /// <summary>Whether every part is reserved, and only a failure can keep the proposed commit from being chosen.</summary>
+    public bool IsDeciding => _phase == Phase.Deciding;
+
     /// <summary>Sets the call that <see cref="Start"/> begins, and the time by which its parts must have run.</summary>
     public void Accept(TransactionCall call, TimeSpan deadline)
     {

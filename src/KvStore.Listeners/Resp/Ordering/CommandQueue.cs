@@ -9,12 +9,13 @@ using static KvStore.Listeners.Resp.Ordering.CommandScope;
 namespace KvStore.Listeners.Resp.Ordering;
 
 /// <summary>
-/// Divides one connection's commands into <see cref="PipelineRun"/>s, and starts each when the previous one has ended. The reader
-/// adds commands, and whichever thread ends a run continues.
-/// <para>Invariants: (1) at most one run is unfinished; (2) a run starts whole or not at all, and none starts after one that was
-/// dropped, so a prefix of a lost connection's commands takes effect; (3) a run does not start after it has waited for one
-/// request timeout for its turn, or has been held up while its client left. That client may have given up, and written a newer
-/// value elsewhere.</para>
+/// Divides one connection's commands into <see cref="PipelineRun"/>s, and starts each when the previous one is <em>placed</em>:
+/// its commands have finished, or are transactions that have reserved their keys. The reader adds commands, and whichever thread
+/// places a run continues.
+/// <para>Invariants: (1) at most one run is not placed, and only commands on known keys start beside an unfinished one; (2) a run
+/// starts whole or not at all, and none starts after one that was dropped, so a prefix of a lost connection's commands takes
+/// effect; (3) a run does not start after it has waited for one request timeout for its turn, or has been held up while its
+/// client left. That client may have given up, and written a newer value elsewhere.</para>
 /// </summary>
 /// <param name="turns">Admits the runs.</param>
 /// <param name="queue">Continues after a wait.</param>
@@ -39,6 +40,7 @@ internal sealed class CommandQueue(ConnectionTurns turns, IWorkQueue queue, Time
 
     private Phase _phase;
     private int _waitingCost;
+    private int _unfinishedRuns;
     private volatile bool _isAbandoned;
 
     /// <summary>When the commands of the last run started.</summary>
@@ -55,6 +57,9 @@ internal sealed class CommandQueue(ConnectionTurns turns, IWorkQueue queue, Time
         Scheduled,
 
         Running,
+
+        /// <summary>The next command, such as PUBLISH, waits for the decisions of the transactions before it.</summary>
+        Draining,
     }
 
     /// <summary>Null if no other connection is ordered with this one.</summary>
@@ -93,7 +98,7 @@ internal sealed class CommandQueue(ConnectionTurns turns, IWorkQueue queue, Time
             // A command such as PUBLISH ends a run. Starting it at once also puts its messages before the next reply.
             var endsRun = command is { Scope: { Company: Sharing.Alone, Reach: Extent.None }, Request.Blocking: null };
             mayGrow = hasMoreInput && !endsRun && !fillsTurn && _waitingCost < ConnectionTurns.MaxCost;
-            if (_phase == Phase.Running || (_phase == Phase.Scheduled && mayGrow)) return room;
+            if (_phase is Phase.Running or Phase.Draining || (_phase == Phase.Scheduled && mayGrow)) return room;
             _phase = mayGrow ? Phase.Scheduled : Phase.Running;
         }
 
@@ -118,13 +123,25 @@ internal sealed class CommandQueue(ConnectionTurns turns, IWorkQueue queue, Time
     }
 
     /// <param name="dropsRest">Whether no further command may take effect.</param>
-    public void OnRunEnded(bool dropsRest = false)
+    public void OnRunPlaced(bool dropsRest = false)
     {
         if (dropsRest) _isAbandoned = true;
         lock (_lock)
         {
             _phase = _waiting.Count == 0 ? Phase.Idle : Phase.Scheduled;
             if (_phase == Phase.Idle) return;
+        }
+
+        queue.Post(this);
+    }
+
+    public void OnRunFinished()
+    {
+        lock (_lock)
+        {
+            _unfinishedRuns--;
+            if (_unfinishedRuns > 0 || _phase != Phase.Draining) return;
+            _phase = Phase.Scheduled;
         }
 
         queue.Post(this);
@@ -161,6 +178,12 @@ internal sealed class CommandQueue(ConnectionTurns turns, IWorkQueue queue, Time
         lock (_lock)
         {
             first = _waiting.Peek();
+            if (_unfinishedRuns > 0 && first.Scope.Company != Sharing.WithOthers)
+            {
+                _phase = Phase.Draining;
+                return;
+            }
+
             cost = first.Scope.Company == Sharing.Alone ? first.Cost : Math.Min(_waitingCost, ConnectionTurns.MaxCost);
         }
 
@@ -196,7 +219,7 @@ internal sealed class CommandQueue(ConnectionTurns turns, IWorkQueue queue, Time
         var end = command.Command.End;
         command.Turn!.SetResult();
         await end;
-        OnRunEnded();
+        OnRunPlaced();
     }
 
     /// <summary>Refuses the first command, and those behind it that need a turn too. They have waited as long.</summary>
@@ -209,7 +232,7 @@ internal sealed class CommandQueue(ConnectionTurns turns, IWorkQueue queue, Time
         }
 
         foreach (var command in refused) ConnectionTurns.Refuse(command.Command, command.Request);
-        OnRunEnded();
+        OnRunPlaced();
         ResumeReader();
     }
 
@@ -229,6 +252,7 @@ internal sealed class CommandQueue(ConnectionTurns turns, IWorkQueue queue, Time
                 commands.Add(Dequeue());
             }
 
+            if (first.Turn is null) _unfinishedRuns++;
             return commands;
         }
     }

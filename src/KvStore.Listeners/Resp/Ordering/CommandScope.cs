@@ -88,6 +88,10 @@ internal readonly record struct CommandScope(CommandScope.Sharing Company, Comma
             ?? info.Has(CommandFlags.UsesColocatedKeys);
         if (keys.Count > MaxLatchedKeys) return scope with { Reach = Extent.Bucket };
         if (hasScript) return OfScript(scope, info, request, table);
+
+        // The steps that have no keys, such as PUBLISH, run after the commit.
+        var endsWithCommit = steps?.TrueForAll(static step => step.Info.Resolve is not null) ?? true;
+        if (endsWithCommit && !runsAlone) command.Origin.OnPrepared = command.OnPrepared;
         if (keys.Count > 0) return scope;
         return new CommandScope(runsAlone || steps is not null ? Sharing.Alone : Sharing.Unordered, Extent.None);
     }

@@ -12,11 +12,12 @@ namespace KvStore.Listeners.Resp.Ordering;
 /// all nodes, so that no client sees the order in which they really take effect. Otherwise it only waits for the runs that have
 /// such latches. Its commands finish on any thread.
 /// </summary>
-/// <param name="connection">Is told when all commands have finished.</param>
+/// <param name="connection">Is told when all commands are placed, and when they have finished.</param>
 /// <param name="commands">They have the same <see cref="CommandScope.Company"/> and the same bucket.</param>
 internal sealed class PipelineRun(CommandQueue connection, List<QueuedCommand> commands) : ILatchHolder, IThreadPoolWorkItem
 {
     private int _unfinished = commands.Count;
+    private int _unplaced = commands.Count;
 
     /// <summary>Null if it holds no latches.</summary>
     private LatchClaim? _claim;
@@ -50,15 +51,21 @@ internal sealed class PipelineRun(CommandQueue connection, List<QueuedCommand> c
         connection.Queue.Post(this);
     }
 
-    public void OnFinished()
+    /// <summary>Reports that a command has finished, or has reserved its keys, so that no later one can overtake it.</summary>
+    public void OnPlaced()
     {
         _claim?.OnProgress();
-        if (Interlocked.Decrement(ref _unfinished) > 0) return;
+        if (Interlocked.Decrement(ref _unplaced) > 0) return;
         if (_claim is not null) connection.Latches!.Release(_claim);
 
         // A write that has given up with its connection may have changed nothing, or may still be under way.
         var mayLeaveGap = commands is [{ Scope.ChangesKeys: true, Request.Cancelled.IsCancellationRequested: true }];
-        connection.OnRunEnded(dropsRest: mayLeaveGap);
+        connection.OnRunPlaced(dropsRest: mayLeaveGap);
+    }
+
+    public void OnFinished()
+    {
+        if (Interlocked.Decrement(ref _unfinished) == 0) connection.OnRunFinished();
     }
 
     /// <summary>Runs its only command again, because that has set <see cref="CommandOrigin.WantsLatches"/>.</summary>

@@ -159,6 +159,7 @@ internal sealed class TransactionsActor : ReceiveActor
         transaction.Accept(call with { IsContended = isContended, AwaitsFinish = run.AwaitsFinish }, deadline);
         Drive(transaction, _ =>
         {
+            if (transaction is { IsDeciding: true, Outcome: null } && !run.AwaitsFinish) run.OnPrepared?.Invoke();
             if (hasReplied || transaction.Outcome is not { } outcome) return;
             hasReplied = true;
             foreach (var part in call.Parts)
@@ -273,6 +274,12 @@ internal sealed class TransactionsActor : ReceiveActor
 
         /// <inheritdoc cref="TransactionCall.AwaitsFinish"/>
         public bool AwaitsFinish { get; init; }
+
+        /// <summary>
+        /// Is called when the commit is proposed, unless <see cref="AwaitsFinish"/>, and again if the transaction restarts. It
+        /// runs in the actor, and must not block.
+        /// </summary>
+        public Action? OnPrepared { get; init; }
     }
 
     /// <param name="Outcome">Null if the node was too busy to begin.</param>
