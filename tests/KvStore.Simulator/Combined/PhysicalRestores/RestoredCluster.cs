@@ -146,10 +146,11 @@ internal sealed class RestoredCluster
         _testbed.Timeline.Note($"node {lost.Id.Short()} is replaced");
         var ringOperator = new RingOperator(_testbed, _supervisor);
         if (_testbed.Mix.IsAutomatic) _supervisor.Add(lost.Rack);
-        else if (!_supervisor.Ring.IsChanging) await ringOperator.Replace(lost.Id, lost.Rack);
+        else if (!_supervisor.Ring.IsChanging && _supervisor.Ring.Contains(lost.Id))
+            await ringOperator.Replace(lost.Id, lost.Rack);
         else
         {
-            // During a change of the ring, a lost node can only be removed.
+            // During a change of the ring, a lost node can only be removed. One that was leaving may be gone already.
             await ringOperator.Remove(lost.Id);
             await ringOperator.Join(lost.Rack);
         }
