@@ -3,6 +3,7 @@ using KvStore.Commands;
 using KvStore.Listeners.Keys;
 using KvStore.Listeners.Requests;
 using KvStore.Listeners.Resp.Ordering;
+using KvStore.Listeners.Resp.Pushes;
 using KvStore.Listeners.Resp.Statistics;
 
 namespace KvStore.Listeners.Resp;
@@ -52,6 +53,12 @@ internal sealed class PipelinedCommand(RespPipeline pipeline, string name, RespV
 
     /// <inheritdoc cref="RespRequest.Origin"/>
     public CommandOrigin? Origin { get; set; }
+
+    /// <summary>
+    /// Invalidates what the command writes in its own connection's cache; null if that has none. It is sent before the reply if
+    /// the ordinary invalidation may be waiting behind later commands. The client would otherwise read its cached value again.
+    /// </summary>
+    public EncodedPush? OwnInvalidation { get; set; }
 
     /// <summary>The run that waits for its end; null for a command outside the runs, and once it has finished.</summary>
     public PipelineRun? Run { get; set; }

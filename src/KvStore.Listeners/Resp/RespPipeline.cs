@@ -6,6 +6,7 @@ using KvStore.Listeners.Resp.Ordering;
 using KvStore.Listeners.Resp.Pushes;
 using KvStore.Listeners.Resp.Sockets;
 using KvStore.Listeners.Resp.Statistics;
+using KvStore.Listeners.Resp.Tracking;
 using KvStore.Node.Actors;
 using KvStore.Node.Calls;
 using KvStore.Transport.Loop;
@@ -229,7 +230,7 @@ internal sealed class RespPipeline(
             metrics.CrossPartition.Add(1, new KeyValuePair<string, object?>("command", command.Name));
         if (command.Sent is not null) session.Statistics.SlowLog.Observe(session, command);
         command.Sent = null;
-        SetReservation(command, CommandSize + reply.Size);
+        SetReservation(command, CommandSize + reply.Size + (command.OwnInvalidation?.Size ?? 0));
         session.Activity.ChangeUnsent(1, command.NodeBytes);
     }
 
@@ -287,6 +288,7 @@ internal sealed class RespPipeline(
         if (!session.Statistics.Monitors.IsEmpty) session.Statistics.Monitors.OnCommand(session, command, admitted.Transaction);
         if (info.Pushes != PushEffect.None) return ChangePushes(next, info, request);
         if (info.Has(CommandFlags.ChangesSession)) return ChangeSession(next, info, request);
+        if (session.Tracking is not null) next.OwnInvalidation = TrackedCommands.OwnInvalidationOf(info, request);
         Enqueue(next);
         var scope = CommandScope.Of(next, info, request, commands);
         if (scope.Company == CommandScope.Sharing.Unordered)
@@ -375,6 +377,8 @@ internal sealed class RespPipeline(
         if (!command.IsSilent && reply is RespReply.Error error && RetryCodes.RepeatsPipeline(error))
             reply = await RetryCodes.Choose(command, error, closed);
         RetryCodes.OnReply();
+        if (command.OwnInvalidation is { } invalidation && _pushes.HasLaterThan(_repliesWritten + 1))
+            output.Write(invalidation.In(command.Version).Span);
         if (!command.IsSilent && !await Write(reply, command.Version, closed)) return false;
         OnWritten(command, reply, Time.GetTimestamp());
         Release(1, command.NodeBytes);
@@ -395,6 +399,7 @@ internal sealed class RespPipeline(
         _written?.Next = null;
         _first = null;
         _written = command;
+        command.OwnInvalidation = null;
     }
 
     private void OnWritten(PipelinedCommand command, RespReply reply, long now)

@@ -21,7 +21,7 @@ internal sealed class PushQueue(RespLimits limits, IWorkQueue queue, Action onOv
 
     private readonly Lock _lock = new();
     private Queue<(EncodedPush Push, long After)>? _entries;
-    private long _bytes, _commands;
+    private long _bytes, _commands, _lastAfter;
     private bool _isClosed;
 
     /// <summary>Wakes the reply writer.</summary>
@@ -44,7 +44,8 @@ internal sealed class PushQueue(RespLimits limits, IWorkQueue queue, Action onOv
             if (_isClosed) return false;
             if (_entries is null) limits.Pushes?.Add(this);
             before = Interlocked.Add(ref _bytes, push.Size) - push.Size;
-            (_entries ??= new()).Enqueue((push, Volatile.Read(ref _commands)));
+            _lastAfter = Volatile.Read(ref _commands);
+            (_entries ??= new()).Enqueue((push, _lastAfter));
             charged = EntrySize + push.Hold();
         }
         limits.Pushes?.Change(charged);
@@ -56,6 +57,12 @@ internal sealed class PushQueue(RespLimits limits, IWorkQueue queue, Action onOv
         // Behind an earlier push, the writer is either awake or waits for a reply, which wakes it.
         if (before == 0) HasOutput.Set();
         return true;
+    }
+
+    /// <summary>Whether a push is not due yet once this many replies have been written.</summary>
+    public bool HasLaterThan(long replies)
+    {
+        lock (_lock) return _entries is { Count: > 0 } && _lastAfter > replies;
     }
 
     /// <summary>Moves the next pushes that are due to a list: one of any size, or several up to a total size.</summary>

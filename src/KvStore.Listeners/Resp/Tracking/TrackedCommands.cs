@@ -2,6 +2,7 @@ using KvStore.Commands;
 using KvStore.Core.Identity;
 using KvStore.Core.RollingUpgrade;
 using KvStore.Listeners.Resp.Commands;
+using KvStore.Listeners.Resp.Pushes;
 
 namespace KvStore.Listeners.Resp.Tracking;
 
@@ -12,6 +13,27 @@ namespace KvStore.Listeners.Resp.Tracking;
 /// </summary>
 internal sealed class TrackedCommands(TrackingTable table, KeyAccess access)
 {
+    /// <summary>A write of more keys than this invalidates all of its connection's keys ahead of its reply.</summary>
+    private const int MaxOwnKeys = 256;
+
+    /// <inheritdoc cref="PipelinedCommand.OwnInvalidation"/>
+    public static EncodedPush? OwnInvalidationOf(RespCommandInfo command, RespRequest request)
+    {
+        if (request.Session is not { Tracking.Options: { Redirect: 0 } options, Version: RespVersion.Resp3 }) return null;
+        if (IsFlush(command)) return TrackingClient.InvalidationOf(RespReply.Null);
+        if (options.NoLoop) return null;
+        var mayWriteAnyKey = request.Transaction?.Commands.Exists(static step => MayWriteAny(step.Info, step.Command.Arguments))
+            ?? MayWriteAny(command, request.Arguments);
+
+        // Copies, because the push outlives the memory that the arguments have reserved.
+        RespReply[] keys =
+        [
+            .. KeysOf(command, request, Writes).Take(MaxOwnKeys + 1).Select(key => new RespReply.Bulk(key.Key.Span.ToArray())),
+        ];
+        if (mayWriteAnyKey || keys.Length > MaxOwnKeys) return TrackingClient.InvalidationOf(RespReply.Null);
+        return keys.Length == 0 ? null : TrackingClient.InvalidationOf(new RespReply.Array(keys));
+    }
+
     public RespCommandInfo Extend(RespCommandInfo command)
     {
         if (command.Name != "EXEC" && !Reads(command) && !Writes(command)) return command;
@@ -37,6 +59,11 @@ internal sealed class TrackedCommands(TrackingTable table, KeyAccess access)
     private static bool IsScript(RespCommandInfo command) => command.Has(CommandFlags.CountsKeys);
 
     private static bool MayWriteUndeclared(RespCommandInfo command) => IsScript(command) && Writes(command);
+
+    private static bool MayWriteAny(RespCommandInfo command, IReadOnlyList<ReadOnlyMemory<byte>> arguments) =>
+        MayWriteUndeclared(command) && command.MayUseUndeclaredKeys(arguments);
+
+    private static bool IsFlush(RespCommandInfo command) => command.Name is "FLUSHDB" or "FLUSHALL";
 
     /// <summary>Whether the command, or one in its transaction, is of a kind.</summary>
     private static bool Runs(RespCommandInfo command, RespRequest request, Func<RespCommandInfo, bool> which) =>
@@ -66,7 +93,7 @@ internal sealed class TrackedCommands(TrackingTable table, KeyAccess access)
         if (listsReads) request = request with { ScriptReads = new ScriptReads() };
 
         var began = table.NextMoment();
-        var invalidates = command.Name is "FLUSHDB" or "FLUSHALL" || table.IsTracked(KeysOf(command, request, Writes))
+        var invalidates = IsFlush(command) || table.IsTracked(KeysOf(command, request, Writes))
             || (request.Session.Tracking is not null && Runs(command, request, MayWriteUndeclared));
         var result = await command.Execute(request);
         if (invalidates) await access.Spaces.Gateway.Announcements.Confirm();

@@ -35,6 +35,9 @@ internal sealed class TrackingClient(RespSession session, CancellationToken clos
 
     public bool IsRedirectBroken { get; set; }
 
+    /// <param name="keys">An array of keys, or null for all.</param>
+    public static EncodedPush InvalidationOf(RespReply keys) => EncodedPush.Of(Invalidate, keys);
+
     /// <summary>Returns whether the keys that a command reads are tracked. Called in the order of the commands.</summary>
     public bool OnCommand(string name)
     {
@@ -66,7 +69,7 @@ internal sealed class TrackingClient(RespSession session, CancellationToken clos
         }
         if (key is { } read && !(MayRead(session, read) && MayRead(target, read))) return;
         var keys = key is { Key: var name } ? new RespReply.Array([new RespReply.Bulk(name.Memory)]) : RespReply.Null;
-        if (target.Version == RespVersion.Resp3) target.Push(EncodedPush.Of(Invalidate, keys));
+        if (target.Version == RespVersion.Resp3) target.Push(InvalidationOf(keys));
         else if (Options.Redirect != 0 && target.IsSubscribed) target.Push(EncodedPush.Of(Message, Channel, keys));
     }
 
