@@ -24,7 +24,7 @@ public sealed class LocalSitesSpec
         Assert.StartsWith("site a is cut off", (await cluster.Kv("status")).Errors, StringComparison.Ordinal);
         var reordered = await cluster.Kv("sites", "b", "c", "a");
         Assert.Equal(4, reordered.ExitCode);
-        Assert.Contains("have not confirmed the change", reordered.Errors, StringComparison.Ordinal);
+        Assert.Contains("have not confirmed it yet", reordered.Errors, StringComparison.Ordinal);
 
         (await cluster.Kv("play", "reconnect", "a")).EnsureSuccess("kv play reconnect");
         await Reads(cluster, node: 4, "meanwhile");

@@ -169,10 +169,7 @@ internal static class RingEndpoints
         {
             schema = 1,
             outcome = answer.Outcome.ToString().ToLowerInvariant(),
-            message = command is RingCommands.SetSites && answer.Unconfirmed.Count > 0
-                ? "These nodes have not confirmed the change, and serve by the former sites until they learn of it: "
-                    + $"{string.Join(", ", answer.Unconfirmed)}. Reconnect or stop them."
-                : answer.Message,
+            message = answer.Message,
             epoch = answer.Epoch.ToString(),
         };
         return Results.Json(body, statusCode: answer.Outcome switch

@@ -9,7 +9,10 @@ using static KvStore.Simulator.Tests.Redis.RedisScript;
 
 namespace KvStore.Simulator.Tests.Redis;
 
-/// <summary>A flush or a drop that has succeeded deletes no write that is acknowledged after it.</summary>
+/// <summary>
+/// A flush or a drop that has succeeded deletes no write that is acknowledged after it, and no other change of a bucket hides
+/// that nodes lack it.
+/// </summary>
 public sealed class FlushInNetworkPartitionSpec
 {
     private static readonly BucketName Jobs = BucketName.Create("jobs");
@@ -56,11 +59,27 @@ public sealed class FlushInNetworkPartitionSpec
         await sides.Majority.Expect("FLUSHDB", "+OK");
     });
 
-    private static async Task<RingCommands.Outcome> Drop(Sides sides, BucketName bucket)
+    [Fact]
+    public void A_change_of_settings_names_the_absent_nodes_but_a_new_bucket_does_not() => Run(nodes: 5, async (_, cluster) =>
+    {
+        var sides = await Sides.Connect(cluster);
+        await sides.Split(15 * Second);
+
+        var created = await Change(sides, new BucketChange.Create(Jobs, BucketPolicy.Siblings, Quorum.Default));
+        var altered = await Change(sides, new BucketChange.Alter(BucketName.Default, Quorum.Default, DefaultTtl: 60 * Second));
+
+        Assert.Equal((RingCommands.Outcome.Done, ""), (created.Outcome, created.Message));
+        Assert.Equal(RingCommands.Outcome.Done, altered.Outcome);
+        Assert.Contains($"{cluster.Nodes.Id(sides.FormerLeader)}", altered.Message, StringComparison.Ordinal);
+    });
+
+    private static async Task<RingCommands.Outcome> Drop(Sides sides, BucketName bucket) =>
+        (await Change(sides, new BucketChange.Drop(bucket))).Outcome;
+
+    private static Task<RingCommands.Answered> Change(Sides sides, BucketChange change)
     {
         var via = Enumerable.Range(0, sides.Cluster.Nodes.Count).Except([sides.FormerLeader, sides.Fallback]).First();
-        var answer = await sides.Cluster.Nodes.Node(via)!.RingOwner.Ask<RingCommands.Answered>(
-            new RingCommands.ChangeBucket(new BucketChange.Drop(bucket)), Timeout.InfiniteTimeSpan);
-        return answer.Outcome;
+        return sides.Cluster.Nodes.Node(via)!.RingOwner.Ask<RingCommands.Answered>(
+            new RingCommands.ChangeBucket(change), Timeout.InfiniteTimeSpan);
     }
 }

@@ -1,4 +1,5 @@
 using Akka.Actor;
+using KvStore.Core.Buckets;
 using KvStore.Core.Identity;
 using KvStore.Core.Placement;
 using KvStore.Node.Membership;
@@ -18,12 +19,14 @@ internal sealed class EpochConfirmations(MemberView members, IRingRoutes routes,
 
     private readonly Dictionary<RingEpoch, Pending> _pending = [];
 
-    public void Begin(IActorRef requester, Ring before, Ring ring)
+    public void Begin(IActorRef requester, object command, Ring before, Ring ring)
     {
+        var request = new Request(requester, before, command is RingCommands.ChangeBucket { Change: BucketChange.Create });
+
         // A command that changes nothing has the ring of an earlier one.
         if (_pending.TryGetValue(ring.Epoch, out var earlier))
         {
-            earlier.Requests.Add(new Request(requester, before));
+            earlier.Requests.Add(request);
             return;
         }
         var others = ring.Members.Select(member => member.Id)
@@ -36,7 +39,7 @@ internal sealed class EpochConfirmations(MemberView members, IRingRoutes routes,
             others.UnionWith(down);
             down = [];
         }
-        _pending[ring.Epoch] = new Pending([new Request(requester, before)], ring, others, down);
+        _pending[ring.Epoch] = new Pending([request], ring, others, down);
         foreach (var node in others) routes.RingOf(node).Tell(new NodeProtocol.AskEpoch(members.Self, ring.Epoch));
         timers.StartSingleTimer(ring.Epoch, new TimedOut(ring.Epoch), Timeout);
         OnReached(members.Self, ring.Epoch);
@@ -55,27 +58,31 @@ internal sealed class EpochConfirmations(MemberView members, IRingRoutes routes,
     {
         if (!_pending.Remove(epoch, out var change)) return;
         timers.Cancel(epoch);
-        foreach (var request in change.Requests) request.Requester.Tell(AnswerOf(change, request.Before));
+        foreach (var request in change.Requests) request.Requester.Tell(AnswerOf(change, request));
     }
 
-    private static RingCommands.Answered AnswerOf(Pending change, Ring before)
+    private static RingCommands.Answered AnswerOf(Pending change, Request request)
     {
         var epoch = change.Decided.Epoch;
         NodeId[] unconfirmed = [.. change.Missing.Concat(change.Down).Order()];
 
         // They were cut off just before a flush or a drop. It has yet to take effect on their side.
-        if (MissingQuorum.OfDeletion(before, change.Decided, unconfirmed) is { } quorum)
+        if (MissingQuorum.OfDeletion(request.Before, change.Decided, unconfirmed) is { } quorum)
             return new(RingCommands.Outcome.Unknown, RingRefusalMessages.DeletionUnconfirmed(quorum), epoch);
-        var message = change.Missing.Count == 0
+
+        // A node that seems down may be cut off, and serving by the former settings. It only refuses a bucket that it lacks.
+        NodeId[] named = request.CreatesBucket ? [.. change.Missing.Order()] : unconfirmed;
+        var message = named.Length == 0
             ? ""
-            : $"It is done. These nodes have not confirmed it yet: {string.Join(", ", change.Missing.Order())}.";
+            : $"It is done. These nodes have not confirmed it yet: {string.Join(", ", named)}. Until they learn of it, those "
+                + "that run serve as before. Reconnect or stop them.";
         return new(RingCommands.Outcome.Done, message, epoch) { Unconfirmed = unconfirmed };
     }
 
     public sealed record TimedOut(RingEpoch Epoch) : ILocalMessage;
 
     /// <summary>A command that awaits its reply, and the ring to which it was applied.</summary>
-    private sealed record Request(IActorRef Requester, Ring Before);
+    private sealed record Request(IActorRef Requester, Ring Before, bool CreatesBucket);
 
     /// <summary>A decided ring. <c>Missing</c> are the members whose confirmation is awaited.</summary>
     private sealed record Pending(List<Request> Requests, Ring Decided, HashSet<NodeId> Missing, NodeId[] Down);

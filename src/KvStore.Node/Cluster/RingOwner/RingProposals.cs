@@ -140,7 +140,7 @@ internal sealed class RingProposals(
         var needsConfirmation = command is RingCommands.ChangeBucket or RingCommands.PauseWrites
             or RingCommands.ChangeAccounts or RingCommands.SetSites;
         if (_repeats > 0) self.Tell(command, requester);
-        else if (isDecided && needsConfirmation) confirmations.Begin(requester, before, settled.Proposed);
+        else if (isDecided && needsConfirmation) confirmations.Begin(requester, command, before, settled.Proposed);
         else requester.Tell(settled.Outcome switch
         {
             ProposalOutcome.Decided => new RingCommands.Answered(RingCommands.Outcome.Done, "", settled.Proposed.Epoch),
