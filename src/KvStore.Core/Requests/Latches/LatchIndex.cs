@@ -1,25 +1,26 @@
-using System.Runtime.InteropServices;
-
 namespace KvStore.Core.Latches;
 
 /// <summary>
-/// Finds claims by their latches. A latch has one list for each mode, so that a reader does not pay for the other readers. Not
-/// thread-safe.
+/// Finds claims by their latches. A latch is a hash already, so its low bits select a list. They include its mode, so that a
+/// reader does not pay for the other readers. Not thread-safe.
 /// </summary>
 internal sealed class LatchIndex
 {
     /// <summary>Every pipelined command needs an entry at every node, so this many are kept for reuse.</summary>
     private const int MaxSpare = 4096;
 
-    private readonly Dictionary<uint, Entry> _first = [];
+    /// <summary>An even number, so that the two modes of a latch have different lists.</summary>
+    private const int Lists = 4096;
+
+    private readonly Entry?[] _first = new Entry?[Lists];
     private readonly Stack<Entry> _spare = new();
 
     public void Add(LatchClaim claim, ReadOnlySpan<LatchKey> keys)
     {
         foreach (var key in keys)
         {
-            ref var first = ref CollectionsMarshal.GetValueRefOrAddDefault(_first, key.Value, out _);
-            if (first?.Claim == claim) continue;
+            ref var first = ref ListOf(key);
+            if (first?.Claim == claim && first.Key == key) continue;
             var entry = _spare.TryPop(out var spare) ? spare : new Entry();
             entry.Claim = claim;
             entry.Key = key;
@@ -39,8 +40,7 @@ internal sealed class LatchIndex
             claim.Entries = entry.NextOfClaim;
             entry.Next?.Previous = entry.Previous;
             if (entry.Previous is not null) entry.Previous.Next = entry.Next;
-            else if (entry.Next is not null) _first[entry.Key.Value] = entry.Next;
-            else _first.Remove(entry.Key.Value);
+            else ListOf(entry.Key) = entry.Next;
             entry.Clear();
             if (_spare.Count < MaxSpare) _spare.Push(entry);
         }
@@ -50,8 +50,8 @@ internal sealed class LatchIndex
     {
         foreach (var key in keys)
         {
-            if (_first.ContainsKey(key.AsExclusive().Value)) return true;
-            if (key.IsExclusive && _first.ContainsKey(key.AsShared().Value)) return true;
+            if (Contains(key.AsExclusive())) return true;
+            if (key.IsExclusive && Contains(key.AsShared())) return true;
         }
 
         return false;
@@ -60,7 +60,6 @@ internal sealed class LatchIndex
     /// <summary>Adds the claims that conflict with the keys to a list. A claim may be added several times.</summary>
     public void FindConflicts(ReadOnlySpan<LatchKey> keys, List<LatchClaim> found)
     {
-        if (_first.Count == 0) return;
         foreach (var key in keys)
         {
             AddAll(key.AsExclusive(), found);
@@ -68,12 +67,24 @@ internal sealed class LatchIndex
         }
     }
 
-    private void AddAll(LatchKey key, List<LatchClaim> found)
+    private ref Entry? ListOf(LatchKey key) => ref _first[key.Value % Lists];
+
+    private bool Contains(LatchKey key)
     {
-        for (var entry = _first.GetValueOrDefault(key.Value); entry is not null; entry = entry.Next) found.Add(entry.Claim!);
+        var entry = ListOf(key);
+        while (entry is not null && entry.Key != key) entry = entry.Next;
+        return entry is not null;
     }
 
-    /// <summary>One latch of one claim. It is in the list of the latch, and in that of the claim.</summary>
+    private void AddAll(LatchKey key, List<LatchClaim> found)
+    {
+        for (var entry = ListOf(key); entry is not null; entry = entry.Next)
+        {
+            if (entry.Key == key) found.Add(entry.Claim!);
+        }
+    }
+
+    /// <summary>One latch of one claim. It is in the list that the latch selects, and in that of the claim.</summary>
     internal sealed class Entry
     {
         public LatchClaim? Claim { get; set; }
