@@ -170,7 +170,7 @@ public sealed class PreparedPartSpec
         var leader = new ReplicaInTerm();
         var earlier = leader.Put(0, ReplicaInTerm.First);
         var batch = PrepareInTerm(leader);
-        var result = PreparedPart.In(batch.States[0].Set)[0].Results().First().Set;
+        var result = PreparedPart.In(batch.States[0].Set)[0].Results()[0].Set;
         leader.Step(id => leader.Replica.OnMerge(id, ReplicaInTerm.Epoch, SomeKey, result, null, leader.Now, leader.Effects));
         Assert.Empty(leader.Of<ReplicaEffect.Store>());
         leader.Decide(earlier, ProposalVerdict.Accepted);

@@ -55,26 +55,35 @@ internal sealed class PendingStores(ReplicaState state, KeyQueues queues, int sm
         foreach (var key in keys)
             Invariant.Check(key.Storing is null, "a call on several keys runs only when all are free");
 
-        // A fallback stores even an unchanged key, because the store records its hint. The copy would otherwise count toward the
-        // quorum, and might never be delivered to that primary.
-        int[] changed = [.. Enumerable.Range(0, keys.Length)
-            .Where(i => call.FallbackFor is not null || !ReferenceEquals(next[i], keys[i].StoredState))];
+        List<PendingKey> changed = new(keys.Length);
+        for (var i = 0; i < keys.Length; i++)
+        {
+            // A fallback stores even an unchanged key, because the store records its hint. The copy would otherwise count toward
+            // the quorum, and might never be delivered to that primary.
+            if (call.FallbackFor is null && ReferenceEquals(next[i], keys[i].StoredState))
+                continue;
+            keys[i].Storing = next[i];
+            changed.Add(keys[i]);
+        }
 
         // A script that only publishes must be proposed too. A deposed leader would otherwise deliver its messages, and the new
         // leader would deliver them again.
-        if (changed.Length == 0 && call.ProposesMessages)
-            changed = [0];
-        var last = keys[changed.LastOrDefault()];
+        if (changed.Count == 0 && call.ProposesMessages)
+        {
+            keys[0].Storing = next[0];
+            changed.Add(keys[0]);
+        }
+
+        var last = changed.Count == 0 ? keys[0] : changed[^1];
         last.InFlight.Add(call);
-        if (changed.Length == 0)
+        if (changed.Count == 0)
         {
             AcknowledgeUnchanged(last, time, effects);
             return;
         }
 
-        last.StoredWith = [.. changed[..^1].Select(i => keys[i])];
-        foreach (var i in changed)
-            keys[i].Storing = next[i];
+        changed.RemoveAt(changed.Count - 1);
+        last.StoredWith = [.. changed];
         Issue(last, mintedBefore, effects);
     }
 

@@ -24,8 +24,8 @@ internal sealed class HeldParts
     private readonly Dictionary<RequestId, int> _endedRounds = [];
     private readonly Queue<RequestId> _endedOrder = new();
 
-    /// <summary>For each incarnation, the part with its lowest dot. Empty after a change.</summary>
-    private readonly Dictionary<Incarnation, PreparedPart> _lowest = [];
+    /// <summary>For each incarnation, the part with its lowest dot. Empty after such a part has ended.</summary>
+    private readonly List<PreparedPart> _lowest = [];
 
     public bool IsEmpty => _entries.Count == 0;
 
@@ -117,13 +117,20 @@ internal sealed class HeldParts
     /// </summary>
     public VersionVector Limit(VersionVector seen)
     {
-        foreach (var part in Lowest().Values) seen = part.Limit(seen);
+        foreach (var part in Lowest()) seen = part.Limit(seen);
         return seen;
     }
 
     /// <inheritdoc cref="Limit(VersionVector)"/>
-    public Dot Limit(Dot own) =>
-        Lowest().TryGetValue(own.Incarnation, out var part) ? own with { Counter = part.FirstDot.Counter - 1 } : own;
+    public Dot Limit(Dot own)
+    {
+        foreach (var part in Lowest())
+        {
+            if (part.FirstDot.Incarnation == own.Incarnation) return own with { Counter = part.FirstDot.Counter - 1 };
+        }
+
+        return own;
+    }
 
     /// <summary>Returns the parts in a state of a transaction's record, without decoding those that are held.</summary>
     public List<PreparedPart> In(RequestId transaction, SiblingSet record)
@@ -178,6 +185,7 @@ internal sealed class HeldParts
             if (entry.IsStored) continue;
             if (storing.Contains(entry.Part.Version.Dot)) continue;
             entries.RemoveAt(i);
+            if (_lowest.Contains(entry.Part)) _lowest.Clear();
             foreach (var key in entry.Part.Keys)
             {
                 // A replica that has missed the end of one part can hold another for the same key, which must stay reserved.
@@ -188,7 +196,6 @@ internal sealed class HeldParts
         }
 
         if (entries.Count == 0) _entries.Remove(transaction);
-        _lowest.Clear();
     }
 
     /// <summary>
@@ -227,26 +234,35 @@ internal sealed class HeldParts
             if (Find(entries, version.Dot) is not null) continue;
             if (PreparedPart.Of(version) is not { } part) continue;
             var entry = new Entry(part);
+            var isLowestKnown = _lowest.Count > 0 || _entriesOfKey.Count == 0;
+            if (isLowestKnown) RecordIfLowest(part);
             entries.Add(entry);
             foreach (var key in part.Keys) _entriesOfKey[key] = EntriesOf(key).Add(entry);
         }
     }
 
-    private Dictionary<Incarnation, PreparedPart> Lowest()
+    private List<PreparedPart> Lowest()
     {
         if (_lowest.Count > 0) return _lowest;
         foreach (var entries in _entries.Values)
         {
-            foreach (var entry in entries)
-            {
-                // A claim covers all lower counters, so one that stopped below a later part would still cover an earlier one.
-                var first = entry.Part.FirstDot;
-                if (!_lowest.TryGetValue(first.Incarnation, out var other) || first < other.FirstDot)
-                    _lowest[first.Incarnation] = entry.Part;
-            }
+            foreach (var entry in entries) RecordIfLowest(entry.Part);
         }
 
         return _lowest;
+    }
+
+    /// <summary>A claim covers all lower counters, so one that stopped below a later part would cover an earlier one.</summary>
+    private void RecordIfLowest(PreparedPart part)
+    {
+        for (var i = 0; i < _lowest.Count; i++)
+        {
+            if (_lowest[i].FirstDot.Incarnation != part.FirstDot.Incarnation) continue;
+            if (part.FirstDot < _lowest[i].FirstDot) _lowest[i] = part;
+            return;
+        }
+
+        _lowest.Add(part);
     }
 
     private sealed class Entry(PreparedPart part)

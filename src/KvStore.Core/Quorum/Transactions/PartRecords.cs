@@ -52,6 +52,7 @@ internal static class PartRecords
         foreach (var part in parts.In(PartKeys.TransactionOf(states[0].Key), held))
         {
             if (part.Round > end.Round || !end.Decision.Commits(part.Stamp)) continue;
+            if (AreResultsOf(part, states.AsSpan()[1..])) return false;
             var clocks = states.ToDictionary(static state => state.Key, static state => state.Set.Context);
             return part.Results().Any(result => clocks.GetValueOrDefault(result.Key)?.Covers(result.Set.Context) != true);
         }
@@ -65,6 +66,19 @@ internal static class PartRecords
         new(PartKeys.RecordOf(part.Name.Id), new PartEnd(part.Round, decision).ToState()),
         .. decision.Commits(part.Stamp) ? part.Results() : [],
     ];
+
+    /// <summary>That is the usual case, in which a replica ends its own part.</summary>
+    private static bool AreResultsOf(PreparedPart part, ReadOnlySpan<KeyState> states)
+    {
+        var results = part.Results();
+        if (results.Count != states.Length) return false;
+        for (var i = 0; i < states.Length; i++)
+        {
+            if (!ReferenceEquals(results[i].Set, states[i].Set)) return false;
+        }
+
+        return true;
+    }
 
     private static SiblingSet StateOf(List<PreparedPart> parts) => SiblingSet.Wrap(
         parts.Aggregate(VersionVector.Empty, static (clock, part) => clock.With(part.Version.Dot)),

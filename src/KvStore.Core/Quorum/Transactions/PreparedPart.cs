@@ -19,6 +19,9 @@ internal sealed class PreparedPart
     /// <summary>The encoded result of each key; empty if the key stays as it is.</summary>
     private readonly ReadOnlyMemory<byte>[] _results;
 
+    /// <summary>A commit needs the results twice. A race only decodes them twice.</summary>
+    private List<KeyState>? _decoded;
+
     private PreparedPart(Sibling version, ref FieldReader fields)
     {
         (Version, Name, Round) = (version, TransactionName.Read(ref fields), (int)fields.Count(TransactionStep.LastRound));
@@ -89,14 +92,8 @@ internal sealed class PreparedPart
 
     public bool IsValidIn(BucketDefinition? bucket) => bucket?.CreatedAt == BucketEpoch;
 
-    /// <summary>Decodes the states of the changed keys. That of a large object is a digest with its change.</summary>
-    public IEnumerable<KeyState> Results()
-    {
-        for (var i = 0; i < _results.Length; i++)
-        {
-            if (SiblingSetCodec.TryRead(_results[i], out var state)) yield return new KeyState(Keys[i], state);
-        }
-    }
+    /// <summary>Returns the states of the changed keys. That of a large object is a digest with its change.</summary>
+    public IReadOnlyList<KeyState> Results() => _decoded ??= DecodeResults();
 
     /// <summary>Lowers a claim to have seen events, so that it covers none of the part's dots.</summary>
     public VersionVector Limit(VersionVector seen) => !seen.Covers(FirstDot)
@@ -104,4 +101,15 @@ internal sealed class PreparedPart
         : seen.Without(FirstDot.Incarnation).With(FirstDot with { Counter = FirstDot.Counter - 1 });
 
     public override string ToString() => $"{Name.Id} round {Round}, stamp {Stamp}, from {FirstDot}: {string.Join(' ', Keys)}";
+
+    private List<KeyState> DecodeResults()
+    {
+        var states = new List<KeyState>(_results.Length);
+        for (var i = 0; i < _results.Length; i++)
+        {
+            if (SiblingSetCodec.TryRead(_results[i], out var state)) states.Add(new KeyState(Keys[i], state));
+        }
+
+        return states;
+    }
 }
