@@ -30,6 +30,8 @@ internal sealed class SplitTransaction
                 ? Divide(scatter)
                 : Add(invocation, command?.KeysIn(invocation).FirstOrDefault(anyKey) ?? anyKey));
         }
+
+        KeyCount = _parts.Values.Sum(static part => part.Watched.Count + part.Commands.Count);
     }
 
     /// <summary>Whether one of its commands may be a script, which publishes its messages at its leader.</summary>
@@ -38,7 +40,7 @@ internal sealed class SplitTransaction
     public int PartCount => _parts.Count;
 
     /// <summary>The number of its watched keys and of its commands, where MSET and its like count once for each key.</summary>
-    public int KeyCount => _parts.Values.Sum(static part => part.Watched.Count + part.Commands.Count);
+    public int KeyCount { get; }
 
     /// <summary>The partitions' transactions in partition order, each with a key by which it is routed.</summary>
     public IEnumerable<(ReadOnlyMemory<byte> Key, Invocation Transaction)> Parts =>

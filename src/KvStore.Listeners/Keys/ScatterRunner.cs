@@ -25,14 +25,15 @@ internal sealed class ScatterRunner(KeyValueGateway gateway, Func<Ring> ring) : 
         var current = ring();
         var bucket = current.Buckets.Find(group[0].Bucket.Name) ?? group[0].Bucket;
         PartitionId PartitionOf(ReadOnlyMemory<byte> key) => current.PartitionOf(bucket.TokenOf(Key.Create(key)));
-        foreach (var call in group) call.Origin?.Partitions = call.LikelyKeys.Select(PartitionOf).Distinct().Count();
+        var commands = new SplitTransaction([], StepsOf(group), PartitionOf);
+        foreach (var call in group)
+            call.Origin?.Partitions = group.Count == 1 ? commands.PartCount : call.LikelyKeys.DistinctBy(PartitionOf).Count();
 
         // A client that does not read its replies gets no memory, and would hold up the lane.
         ReplyMemory.Current = group[0].Memory?.WaitingAtMost(gateway.Memory.MaxWait, gateway.Time);
         var onlyReads = group.TrueForAll(static call => !CommandTable.Find(call.Invocation.Name)!.IsWrite);
         if (onlyReads && await TryRead(bucket, group, PartitionOf) is { } read)
             return OutcomesOf(group, read);
-        var commands = Split([], group.Select(static call => call.Invocation), PartitionOf);
         group[0].RunsLong = commands.KeyCount > BatchLimits.MaxKeys;
         var runner = new CrossPartitionRunner(gateway)
         {
@@ -58,9 +59,8 @@ internal sealed class ScatterRunner(KeyValueGateway gateway, Func<Ring> ring) : 
         return calls.Count;
     }
 
-    private static SplitTransaction Split(
-        List<WatchedKey> watched, IEnumerable<Invocation> commands, Func<ReadOnlyMemory<byte>, PartitionId> partitionOf) =>
-        Transaction.Parse(new Arguments(Transaction.Of(watched, commands))).Split(partitionOf);
+    private static List<(Invocation, ParsedCommand?)> StepsOf(List<LaneCall> group) =>
+        group.ConvertAll(static call => (call.Invocation, (ParsedCommand?)call.Command));
 
     private static List<Outcome<Reply>> OutcomesOf(List<LaneCall> group, Outcome<Reply> outcome)
     {
@@ -82,12 +82,12 @@ internal sealed class ScatterRunner(KeyValueGateway gateway, Func<Ring> ring) : 
     {
         var keys = group.SelectMany(static call => call.LikelyKeys).Distinct(BytesComparer.Instance).ToList();
         var transaction = new OpenTransaction(gateway) { IsInspection = IsInspection(group) };
-        var marks = Split([], keys.Select(ReadMark.Of), partitionOf);
+        var marks = Transaction.Parse(new Arguments(Transaction.Of([], keys.Select(ReadMark.Of)))).Split(partitionOf);
         var result = await transaction.Read(CrossPartitionRunner.PartsOf(bucket, marks));
         if (result.Replies is { } marked)
         {
             List<WatchedKey> watched = [.. keys.Zip(marks.Gather(marked).Items, ReadMark.Watch)];
-            var commands = Split(watched, group.Select(static call => call.Invocation), partitionOf);
+            var commands = new SplitTransaction(watched, StepsOf(group), partitionOf);
             result = await transaction.Commit([], CrossPartitionRunner.PartsOf(bucket, commands));
             if (result.Replies is { } replies) return new Outcome<Reply>(commands.Gather(replies));
         }
