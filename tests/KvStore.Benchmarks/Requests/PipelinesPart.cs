@@ -11,6 +11,15 @@ internal sealed class PipelinesPart(RequestsPlan plan, Subject own, Subject rele
     /// <summary>Moves go both ways at random, so lists of this length do not run empty.</summary>
     private const int ListLength = 64;
 
+    public static IReadOnlyDictionary<string, Action<PipelinesPart>> Loads { get; } =
+        new OrderedDictionary<string, Action<PipelinesPart>>
+        {
+            ["pipelines"] = part => part.ComparePipelines(),
+            ["one-key"] = part => part.CompareHotKeys(),
+            ["shared"] = part => part.CompareSharedConnection(),
+            ["several-keys"] = part => part.CompareSeveralKeys(),
+        };
+
     private Subject[] Both => [own, released];
 
     public static void Print(Testbed testbed)
@@ -23,10 +32,7 @@ internal sealed class PipelinesPart(RequestsPlan plan, Subject own, Subject rele
 
         Report.ComparisonHead($"Pipelines and commands on several keys, with {plan.Nodes} nodes", own.Name, released.Name);
         var part = new PipelinesPart(plan, own, released);
-        part.ComparePipelines();
-        part.CompareHotKeys();
-        part.CompareSharedConnection();
-        part.CompareSeveralKeys();
+        foreach (var compare in plan.Loads) compare(part);
         Report.Errors(own, released);
     }
 

@@ -15,6 +15,7 @@ internal sealed class RequestsPlan(Options options)
         new("rounds", "N", "5", "measurements of each system under each load. The tables show their medians"),
         new("seconds", "S", "2", "length of each measurement"),
         new("nodes", "N", "3", "nodes in each cluster of the part pipelines"),
+        new("loads", "LIST", string.Join(',', PipelinesPart.Loads.Keys), "the loads of the part pipelines"),
         new("peers", "LIST", string.Join(',', PeerKind.All.Select(kind => kind.Name)), "the stores of the part peers"),
         new("tests", "LIST", "all", $"the tests of the part redis-benchmark: all, or some of {RedisBenchmarkTest.Names}"),
         new("requests", "N", "10000", "requests in each measurement of the part redis-benchmark"),
@@ -27,6 +28,12 @@ internal sealed class RequestsPlan(Options options)
     public IReadOnlyList<Part> Parts { get; } = options.Text("parts") is "all"
         ? Part.All
         : [.. Part.All.Intersect(options.Text("parts").Split(',').Select(PartNamed))];
+
+    public IReadOnlyList<Action<PipelinesPart>> Loads { get; } =
+    [
+        .. options.Text("loads").Split(',').Select(name => PipelinesPart.Loads.GetValueOrDefault(name)
+            ?? throw new UsageException($"There is no load '{name}'; --help lists them.")),
+    ];
 
     public string App { get; } = AppOf(options);
 
