@@ -19,6 +19,9 @@ internal static class LatchProtocol
         NodeId From, ImmutableArray<ulong> Released, ImmutableArray<ulong> Granted, ImmutableArray<LatchAnnouncement> Claims,
         bool NeedsReply) : IWireMessage
     {
+        /// <summary>The result of the sender's <see cref="LatchStandby.ReportIdle"/>.</summary>
+        public ulong IdleAt { get; init; }
+
         public bool IsEmpty => Released.IsEmpty && Granted.IsEmpty && Claims.IsEmpty && !NeedsReply;
 
         /// <summary>Returns the reply in the name of a node that cannot give one. No claim waits for such a node.</summary>

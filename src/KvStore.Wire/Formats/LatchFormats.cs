@@ -17,10 +17,11 @@ internal static class LatchFormats
                 WriteStamps(writer, message.Granted);
                 writer.List(message.Claims, WriteClaim);
                 writer.Flag(message.NeedsReply);
+                writer.Number(message.IdleAt);
             },
             static (ref WireReader reader) => new(
                 reader.Node(), ReadStamps(ref reader), ReadStamps(ref reader),
-                reader.List(WireLimits.MaxList, itemSize: 2, ReadClaim), reader.Flag())),
+                reader.List(WireLimits.MaxList, itemSize: 2, ReadClaim), reader.Flag()) { IdleAt = reader.Number() }),
     ];
 
     private static void WriteStamps(WireWriter writer, ImmutableArray<ulong> stamps) =>

@@ -4,8 +4,8 @@ using KvStore.Core.Latches;
 namespace KvStore.Core.Tests.Latches;
 
 /// <summary>
-/// The tables of several nodes, with ordered links that delay messages at random. Time stands still, so a deadlock leaves a claim
-/// ungranted.
+/// The tables of several nodes, with ordered links that delay messages at random. No claim expires, so a deadlock leaves one
+/// ungranted. A node becomes idle whenever it may.
 /// </summary>
 internal sealed class LatchCluster
 {
@@ -14,15 +14,21 @@ internal sealed class LatchCluster
     private readonly Random _random;
     private readonly NodeId[] _ids;
     private readonly LatchTable[] _tables;
+    private readonly LatchStandby[] _standbys;
+    private readonly IdlePeers[] _idlePeers;
     private readonly Dictionary<(int From, int To), Queue<Action>> _links = [];
     private readonly List<Commands> _running = [];
+    private readonly int _pauses;
     private int _finished;
 
     public LatchCluster(int nodes, Random random)
     {
         _random = random;
+        _pauses = 1 + random.Next(6);
         _ids = [.. Enumerable.Range(1, nodes).Select(number => new NodeId(1, (ulong)number))];
         _tables = Array.ConvertAll(_ids, id => new LatchTable(id));
+        _standbys = Array.ConvertAll(_tables, table => new LatchStandby(table));
+        _idlePeers = Array.ConvertAll(_ids, _ => new IdlePeers());
     }
 
     public void Run(int claims)
@@ -33,7 +39,10 @@ internal sealed class LatchCluster
             List<Action> steps = [.. _links.Values.Where(link => link.Count > 0).Select(Delivery)];
             steps.AddRange(Enumerable.Range(0, _ids.Length).Where(node => _tables[node].HasUpdates).Select(Flushing));
             if (_running.Count > 0) steps.Add(FinishOne);
-            if (added < claims) steps.Add(() => Add(_random.Next(_ids.Length), isRun: added++ % 3 > 0));
+
+            // Without pauses in the load, no node would become idle.
+            var mayAdd = added < claims && (steps.Count == 0 || _random.Next(_pauses) == 0);
+            if (mayAdd) steps.Add(() => Add(_random.Next(_ids.Length), isRun: added++ % 3 > 0));
             if (steps.Count == 0) break;
             steps[_random.Next(steps.Count)]();
             StartGranted();
@@ -53,6 +62,8 @@ internal sealed class LatchCluster
     private void Add(int node, bool isRun)
     {
         var commands = new Commands(node, isRun, [.. Enumerable.Range(0, 1 + _random.Next(3)).Select(_ => NextKey())]);
+        var kind = isRun ? LatchClaim.Source.Own : LatchClaim.Source.Lone;
+        if (_standbys[node].TryDefer(kind, commands.Keys, commands, TimeSpan.Zero)) return;
         if (isRun) _tables[node].AddRun(commands.Keys, commands, TimeSpan.Zero);
         else if (_tables[node].AddLone(commands.Keys, commands, TimeSpan.Zero) is { } claim) Start(commands, claim);
     }
@@ -62,14 +73,16 @@ internal sealed class LatchCluster
     private void Flush(int node)
     {
         var from = _ids[node];
-        var claims = _tables[node].Announce([.. _ids.Where(id => id != from)]);
+        var claims = _tables[node].Announce([.. _ids.Where(id => id != from)], _idlePeers[node]);
         var released = _tables[node].TakeReleases();
         foreach (var peer in Enumerable.Range(0, _ids.Length).Where(peer => peer != node))
         {
             var grants = _tables[node].TakeGrants(_ids[peer]);
+            var idleAt = _standbys[node].ReportIdle(LatchStandby.IdleAfter);
             _links.TryAdd((node, peer), new Queue<Action>());
             _links[(node, peer)].Enqueue(() =>
             {
+                _idlePeers[peer].OnUpdate(from, idleAt, claims.AsSpan());
                 foreach (var stamp in released) _tables[peer].OnReleased(from, stamp);
                 foreach (var stamp in grants) _tables[peer].OnGranted(from, stamp);
                 foreach (var claim in claims) _tables[peer].OnAnnounced(from, claim, TimeSpan.Zero);
@@ -79,6 +92,7 @@ internal sealed class LatchCluster
 
     private void StartGranted()
     {
+        foreach (var standby in _standbys) standby.Resume(TimeSpan.Zero);
         foreach (var table in _tables)
         {
             foreach (var (claim, holders) in table.Granted) holders.ForEach(holder => Start((Commands)holder, claim));

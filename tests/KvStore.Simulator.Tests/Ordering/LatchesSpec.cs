@@ -221,6 +221,44 @@ public sealed class LatchesSpec
     });
 
     [Fact]
+    public void A_link_that_reconnects_leaves_no_latch_behind() => Run(async (world, cluster) =>
+    {
+        var producer = await cluster.Connect(0);
+        var reader = await cluster.Connect(1);
+        producer.Send("SET a 1", "SET b 1", "SET c 1");
+        while (!cluster.Nodes.Node(1)!.Latches.HasRuns) await world.Delay(Second / 20_000);
+
+        cluster.Nodes.BreakConnections();
+        await producer.Receive(3);
+        await cluster.Nodes.Connected();
+
+        Assert.InRange(await world.Time(SendTogether(reader, "SET a 2", "SET b 2", "SET c 2")), TimeSpan.Zero, Failover);
+    });
+
+    [Fact]
+    public void A_read_that_returns_to_its_port_for_memory_keeps_its_position() => Run(async (_, cluster) =>
+    {
+        var large = new string('x', 60_000);
+        var client = await cluster.Connect(0);
+        for (var part = 0; part < 25; part++) await client.Ask($"RPUSH large {large}");
+
+        client.Send("SET begun 1", "LRANGE large 0 -1", "DEL large", "SET done 1");
+
+        Assert.Equal(25, (await client.Receive(4))[1].Texts.Length);
+    });
+
+    [Fact]
+    public void Commands_that_share_a_transaction_each_apply_the_default_time_to_live() => Run(async (_, cluster) =>
+    {
+        await CreateCache(cluster);
+        var clients = await Task.WhenAll(Enumerable.Range(0, 4).Select(_ => cluster.Connect(0, "cache")));
+
+        await Task.WhenAll(clients.Select((client, number) => client.Expect($"MSET common 1 own{number} 1", "+OK")));
+
+        foreach (var key in (string[])["common", "own0", "own3"]) await clients[0].Expect($"TTL {key}", ":100");
+    });
+
+    [Fact]
     public void A_stuck_command_delays_pipelines_only_until_its_latch_expires() => Run(async (world, cluster) =>
     {
         var pipelining = await cluster.Connect(1);

@@ -90,6 +90,33 @@ public sealed class PipelineOrderSpec
         }
     }, settings: FewPartitions);
 
+    [Theory]
+    [Trait("Run", "Release")]
+    [InlineData(RedisCluster.Default)]
+    [InlineData(RedisCluster.Strong)]
+    public void While_a_leader_restarts_as_planned(string bucket) => Run(nodes: 3, async (world, cluster) =>
+    {
+        var connections = await Connect(cluster, nodes: 2, bucket);
+        var restarting = Restart();
+        var load = new CrossedLoad(world.Random.Next);
+
+        while (!restarting.IsCompleted)
+        {
+            Assert.Null(SerialSearch.Check(await load.Run(connections[..4])));
+            await cluster.Think(100);
+        }
+
+        await restarting;
+
+        async Task Restart()
+        {
+            await world.Delay(Second / 2);
+            await cluster.Nodes.Stop(2);
+            await cluster.Nodes.Start(2);
+            await world.Delay(2 * Second);
+        }
+    }, settings: FewPartitions);
+
     private static async Task CheckBoth(World world, RedisCluster cluster, string bucket) =>
         await CheckBoth(world, await Connect(cluster, cluster.Nodes.Count, bucket));
 

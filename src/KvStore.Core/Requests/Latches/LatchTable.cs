@@ -40,7 +40,6 @@ internal sealed class LatchTable(NodeId self)
     private readonly List<LatchClaim> _toAnnounce = [];
     private readonly List<ulong> _toRelease = [];
     private readonly List<(NodeId Node, ulong Stamp)> _toGrant = [];
-    private ulong _clock;
     private ulong _gathered;
 
     /// <summary>The claims whose holders may now run. The owner tells them, and clears the list.</summary>
@@ -48,6 +47,12 @@ internal sealed class LatchTable(NodeId self)
 
     /// <summary>The number of claims of runs, at this node or another.</summary>
     public int Runs { get; private set; }
+
+    /// <summary>The highest stamp that it has assigned or received.</summary>
+    public ulong Clock { get; private set; }
+
+    /// <summary>Whether any claim is not that of another node.</summary>
+    public bool HasOwnClaims => _byAge.Count > _received.Count;
 
     /// <summary>The number of claims that have expired, apart from lone ones for which none has waited.</summary>
     public long Expirations { get; private set; }
@@ -92,7 +97,7 @@ internal sealed class LatchTable(NodeId self)
     {
         // Without runs there is no call of Expire, and a request that is never answered would stay forever.
         if (Runs == 0 && now - _byAge.First?.Value.CreatedAt >= MaxAge) End(_byAge.First!.Value);
-        var claim = Create(Source.Lone, self, _clock, now);
+        var claim = Create(Source.Lone, self, Clock, now);
         _lone.Add(claim, keys);
         if (BlockByRuns(claim, keys, holder)) return null;
         claim.State = Phase.Granted;
@@ -104,7 +109,7 @@ internal sealed class LatchTable(NodeId self)
     public bool TryPass(ReadOnlySpan<LatchKey> keys, ILatchHolder holder, TimeSpan now)
     {
         if (!_own.HasConflict(keys) && !_ofPeers.HasConflict(keys)) return true;
-        var claim = Create(Source.Barrier, self, _clock, now);
+        var claim = Create(Source.Barrier, self, Clock, now);
         if (BlockByRuns(claim, keys, holder)) return false;
         End(claim);
         return true;
@@ -120,7 +125,8 @@ internal sealed class LatchTable(NodeId self)
 
     /// <summary>Returns the claims to send to all other nodes.</summary>
     /// <param name="awaited">The nodes that must grant them.</param>
-    public ImmutableArray<LatchAnnouncement> Announce(IReadOnlyList<NodeId> awaited)
+    /// <param name="idle">Those among them whose grants a claim with keys does not need.</param>
+    public ImmutableArray<LatchAnnouncement> Announce(IReadOnlyList<NodeId> awaited, IdlePeers? idle = null)
     {
         var announcements = ImmutableArray.CreateBuilder<LatchAnnouncement>(_toAnnounce.Count);
         foreach (var claim in _toAnnounce)
@@ -128,8 +134,11 @@ internal sealed class LatchTable(NodeId self)
             // A further run may have joined it since it was ready.
             if (claim is not { State: Phase.Gathering, Blockers: 0 }) continue;
             claim.State = Phase.Waiting;
-            claim.Stamp = ++_clock;
+            claim.Stamp = ++Clock;
             claim.AwaitedNodes = [.. awaited];
+
+            // Two idle nodes may wake at once, and neither would learn of the other's runs.
+            if (claim.KeyCount > 0) idle?.RemoveFrom(claim.AwaitedNodes);
             _announced.Add(claim.Stamp, claim);
             var keys = claim.ListKeys();
             foreach (var lone in ConflictsIn(_lone, keys.AsSpan())) Block(claim, lone);
@@ -165,7 +174,7 @@ internal sealed class LatchTable(NodeId self)
     {
         // A restarted node uses its stamps again.
         OnReleased(from, announcement.Stamp);
-        _clock = Math.Max(_clock, announcement.Stamp);
+        Clock = Math.Max(Clock, announcement.Stamp);
         var claim = Create(Source.Peer, from, announcement.Stamp, now);
         _received.Add((from, claim.Stamp), claim);
         Runs++;

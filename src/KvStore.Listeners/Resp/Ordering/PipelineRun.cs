@@ -139,7 +139,7 @@ internal sealed class PipelineRun(CommandQueue connection, List<QueuedCommand> c
         _isBarrier = commands is [{ Scope: { Reach: Extent.Listing } or { Reach: Extent.FirstArgument, OnlyReads: true } }];
         if (_isBarrier)
         {
-            if (!latches.HasRuns || latches.TryPass(CollectLatches(keys), this)) Start();
+            if (latches.TryPassAll() || latches.TryPass(CollectLatches(keys), this)) Start();
         }
         else if (latches.AddLone(CollectLatches(keys), this) is { } claim)
         {

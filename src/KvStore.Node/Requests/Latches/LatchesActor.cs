@@ -1,10 +1,10 @@
-using System.Collections.Immutable;
 using Akka.Actor;
 using KvStore.Core.Identity;
 using KvStore.Core.Latches;
 using KvStore.Core.RollingUpgrade;
 using KvStore.Node.Actors;
 using KvStore.Node.Calls;
+using KvStore.Node.Health;
 using KvStore.Node.Links;
 using KvStore.Wire;
 using static KvStore.Wire.LatchProtocol;
@@ -22,6 +22,7 @@ internal sealed class LatchesActor : ReceiveActor, IWithTimers
 
     private readonly RequestContext _context;
     private readonly NodeLatches _latches;
+    private readonly IdlePeers _idle = new();
     private bool _isTicking;
 
     public LatchesActor(RequestContext context, NodeLatches latches)
@@ -32,6 +33,7 @@ internal sealed class LatchesActor : ReceiveActor, IWithTimers
         Receive<Flush>(_ => Send());
         Receive<Tick>(_ => OnTick());
         Receive<PeerLinkActor.MessagesLost>(OnMessagesLost);
+        Receive<AvailabilityChanged>(_ => _idle.Clear());
     }
 
     public ITimerScheduler Timers { get; set; } = null!;
@@ -42,6 +44,7 @@ internal sealed class LatchesActor : ReceiveActor, IWithTimers
     protected override void PreStart()
     {
         Context.System.EventStream.Subscribe(Self, typeof(PeerLinkActor.MessagesLost));
+        Context.System.EventStream.Subscribe(Self, typeof(AvailabilityChanged));
         Send();
     }
 
@@ -49,23 +52,37 @@ internal sealed class LatchesActor : ReceiveActor, IWithTimers
 
     private void OnUpdate(LatchUpdate update)
     {
+        var wakes = _idle.OnUpdate(update.From, update.IdleAt, update.Claims.AsSpan());
         using (var access = _latches.Open())
         {
             var now = _context.Alarms.Now;
             foreach (var stamp in update.Released) access.Table.OnReleased(update.From, stamp);
             foreach (var stamp in update.Granted) access.Table.OnGranted(update.From, stamp);
             foreach (var claim in update.Claims) access.Table.OnAnnounced(update.From, claim, now);
-            if (update.NeedsReply) Sender.Tell(GrantOf(access.Table.TakeGrants(update.From)), ActorRefs.NoSender);
         }
 
+        // In the reply, the grant could overtake the claims that have not waited for the node.
+        if (wakes) Send();
+        if (update.NeedsReply) Sender.Tell(ReplyTo(update.From), ActorRefs.NoSender);
         TickWhileBusy();
     }
 
-    private LatchUpdate GrantOf(ImmutableArray<ulong> stamps) =>
-        new(_context.Self, Released: [], stamps, Claims: [], NeedsReply: false);
+    private LatchUpdate ReplyTo(NodeId peer)
+    {
+        using var access = _latches.Open();
+        return new LatchUpdate(_context.Self, Released: [], access.Table.TakeGrants(peer), Claims: [], NeedsReply: false)
+        {
+            IdleAt = IdleReportFor(peer, access),
+        };
+    }
+
+    /// <summary>Within a site, the round trip that being idle saves is too short to be worth a wake-up.</summary>
+    private ulong IdleReportFor(NodeId peer, NodeLatches.Access access) =>
+        _context.Peers.Distances.IsRemote(peer) ? access.ReportIdle() : 0;
 
     private void OnMessagesLost(PeerLinkActor.MessagesLost lost)
     {
+        _idle.Clear();
         using var access = _latches.Open();
         access.Table.Forget(lost.Peer);
     }
@@ -90,13 +107,15 @@ internal sealed class LatchesActor : ReceiveActor, IWithTimers
         var peers = Peers();
         using (var access = _latches.Open())
         {
-            var claims = access.Table.Announce(peers.FindAll(peer => !IsSilent(peer)));
+            var claims = access.Table.Announce(peers.FindAll(peer => !IsSilent(peer)), _idle);
             var released = access.Table.TakeReleases();
             foreach (var peer in peers)
             {
                 var needsReply = !claims.IsEmpty || asked?.Contains(peer) == true;
                 var update = new LatchUpdate(_context.Self, released, access.Table.TakeGrants(peer), claims, needsReply);
-                if (!update.IsEmpty) _context.Peers.Link(peer).Tell(update, needsReply ? Self : ActorRefs.NoSender);
+                if (update.IsEmpty) continue;
+                update = update with { IdleAt = IdleReportFor(peer, access) };
+                _context.Peers.Link(peer).Tell(update, needsReply ? Self : ActorRefs.NoSender);
             }
 
             access.Table.DropGrants();

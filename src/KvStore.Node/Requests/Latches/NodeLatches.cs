@@ -2,6 +2,7 @@ using System.Diagnostics.Metrics;
 using Akka.Actor;
 using KvStore.Core.Identity;
 using KvStore.Core.Latches;
+using static KvStore.Core.Latches.LatchClaim;
 
 namespace KvStore.Node.Latches;
 
@@ -21,6 +22,8 @@ internal sealed class NodeLatches(NodeId self, IScheduler clock, Action<IActorRe
     private readonly Lock _lock = new();
     private readonly LatchTable _table = new(self);
     private volatile bool _hasRuns;
+    private volatile bool _delaysReads;
+    private volatile bool _wasRead;
     private bool _isFlushRequested;
     private long _expirations;
 
@@ -32,6 +35,17 @@ internal sealed class NodeLatches(NodeId self, IScheduler clock, Action<IActorRe
 
     private TimeSpan Now => clock.MonotonicClock;
 
+    private LatchStandby Standby => field ??= new LatchStandby(_table);
+
+    /// <summary>Returns whether a read may start whatever its keys are. If not, ask <see cref="TryPass"/>.</summary>
+    public bool TryPassAll()
+    {
+        if (!_wasRead) _wasRead = true;
+
+        // A run that this node does not know yet lacks its grant, and so has changed nothing.
+        return !_delaysReads;
+    }
+
     /// <inheritdoc cref="LatchTable.IsContended"/>
     public bool IsContended(ReadOnlySpan<LatchKey> keys)
     {
@@ -42,23 +56,24 @@ internal sealed class NodeLatches(NodeId self, IScheduler clock, Action<IActorRe
     public void AddRun(ReadOnlySpan<LatchKey> keys, ILatchHolder holder)
     {
         using var access = Open();
-        access.Table.AddRun(keys, holder, Now);
+        var now = Now;
+        if (!Standby.TryDefer(Source.Own, keys, holder, now)) access.Table.AddRun(keys, holder, now);
     }
 
     /// <inheritdoc cref="LatchTable.AddLone"/>
     public LatchClaim? AddLone(ReadOnlySpan<LatchKey> keys, ILatchHolder holder)
     {
         using var access = Open();
-        return access.Table.AddLone(keys, holder, Now);
+        var now = Now;
+        return Standby.TryDefer(Source.Lone, keys, holder, now) ? null : access.Table.AddLone(keys, holder, now);
     }
 
     /// <inheritdoc cref="LatchTable.TryPass"/>
     public bool TryPass(ReadOnlySpan<LatchKey> keys, ILatchHolder holder)
     {
-        // A run that this node does not know yet lacks its grant, and so has changed nothing.
-        if (!_hasRuns) return true;
         using var access = Open();
-        return access.Table.TryPass(keys, holder, Now);
+        var now = Now;
+        return !Standby.TryDefer(Source.Barrier, keys, holder, now) && access.Table.TryPass(keys, holder, now);
     }
 
     /// <inheritdoc cref="LatchTable.Release"/>
@@ -75,11 +90,20 @@ internal sealed class NodeLatches(NodeId self, IScheduler clock, Action<IActorRe
         return new Access(this);
     }
 
+    private ulong ReportIdle()
+    {
+        if (_wasRead) Standby.OnUsed(Now);
+        _wasRead = false;
+        return Standby.ReportIdle(Now);
+    }
+
     private void Close()
     {
+        if (!Standby.IsAwake) Standby.Resume(Now);
         (LatchClaim Claim, List<ILatchHolder> Holders)[] granted = [.. _table.Granted];
         _table.Granted.Clear();
         _hasRuns = _table.Runs > 0;
+        _delaysReads = _hasRuns || !Standby.IsAwake;
         var needsFlush = _table.HasUpdates && !_isFlushRequested;
         _isFlushRequested = _table.HasUpdates;
         var expirations = _table.Expirations - _expirations;
@@ -94,6 +118,9 @@ internal sealed class NodeLatches(NodeId self, IScheduler clock, Action<IActorRe
     internal readonly ref struct Access(NodeLatches owner)
     {
         public LatchTable Table => owner._table;
+
+        /// <inheritdoc cref="LatchStandby.ReportIdle"/>
+        public ulong ReportIdle() => owner.ReportIdle();
 
         public void Dispose() => owner.Close();
     }

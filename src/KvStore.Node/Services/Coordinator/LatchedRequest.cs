@@ -44,7 +44,7 @@ internal sealed class LatchedRequest : ILatchHolder, IReplyHandler
 
         // Rows belong to tables and journals, which no pipeline uses.
         var isExempt = request is { IsLatched: true } or ClientProtocol.RunCommand { Kind: InvocationKind.Rows };
-        if (isExempt || (isRead && !latches.HasRuns)) return envelope;
+        if (isExempt || (isRead && latches.TryPassAll())) return envelope;
         var holder = new LatchedRequest(shard, envelope);
         var key = LatchOf(request, shard.Context.Ring);
         if (isRead) return latches.TryPass([key], holder) ? envelope : null;
