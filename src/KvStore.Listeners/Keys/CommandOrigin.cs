@@ -27,10 +27,10 @@ internal sealed class CommandOrigin
     public TaskCompletionSource? Queued { get; set; }
 
     /// <summary>
-    /// Is called once a transaction has reserved all its keys, possibly more than once. Any later request on them waits for its
-    /// decision, so it needs its latches no longer. Null unless that transaction is all that the command does.
+    /// Is called once a transaction has reserved all its keys, so that any later request on them waits for its decision. Returns
+    /// whether the command has given up its latches, and so must not run again. Null unless that transaction is all that it does.
     /// </summary>
-    public Action? OnPrepared { get; set; }
+    public Func<bool>? TryPlace { get; set; }
 
     /// <summary>Whether the command may set <see cref="WantsLatches"/>.</summary>
     public bool MayWantLatches { get; set; }

@@ -14,8 +14,8 @@ internal sealed class CrossPartitionRunner(KeyValueGateway gateway)
     /// <inheritdoc cref="CommandOrigin.IsInspection"/>
     public bool IsInspection { get; init; }
 
-    /// <inheritdoc cref="CommandOrigin.OnPrepared"/>
-    public Action? OnPrepared { get; init; }
+    /// <inheritdoc cref="CommandOrigin.TryPlace"/>
+    public Func<bool>? TryPlace { get; init; }
 
     /// <summary>
     /// Whether keys that share a partition by chance need no transaction. In an available bucket, a command with an unknown
@@ -45,7 +45,7 @@ internal sealed class CrossPartitionRunner(KeyValueGateway gateway)
         {
             IsInspection = IsInspection,
             HasScript = transaction.HasScript,
-            OnPrepared = OnPrepared,
+            TryPlace = TryPlace,
         };
         if (hasManyKeys) open.ExtendTimeout();
         var result = await open.Run(PartsOf(bucket, transaction), cancelled);

@@ -215,7 +215,7 @@ internal sealed class MultiKeyRunner(KeyValueGateway gateway, Func<Ring> ring, K
         var runner = new CrossPartitionRunner(gateway)
         {
             IsInspection = origin is { IsInspection: true },
-            OnPrepared = origin?.OnPrepared,
+            TryPlace = origin?.TryPlace,
         };
         return await runner.Run(bucket, split, cancelled);
     }

@@ -50,8 +50,8 @@ internal sealed class OpenTransaction(KeyValueGateway gateway)
     /// <summary>Whether it belongs to a script that lists keys. The writes of its bucket are paused for that script.</summary>
     public bool IgnoresPauses { get; init; }
 
-    /// <inheritdoc cref="TransactionsActor.Run.OnPrepared"/>
-    public Action? OnPrepared { get; init; }
+    /// <inheritdoc cref="TransactionsActor.Run.TryPlace"/>
+    public Func<bool>? TryPlace { get; init; }
 
     /// <summary>Allows the time that very many keys need.</summary>
     public void ExtendTimeout() =>
@@ -61,7 +61,7 @@ internal sealed class OpenTransaction(KeyValueGateway gateway)
     /// <param name="parts">The parts, in partition order.</param>
     /// <param name="cancelled">Ends the wait, but not the transaction.</param>
     public Task<PartReplies> Run(IEnumerable<TransactionPart> parts, CancellationToken cancelled) =>
-        Call(new TransactionsActor.Run([.. parts], Timeout) { OnPrepared = OnPrepared }, cancelled);
+        Call(new TransactionsActor.Run([.. parts], Timeout) { TryPlace = TryPlace }, cancelled);
 
     /// <summary>Prepares parts. The first call waits for their keys; a later one only if that cannot deadlock.</summary>
     public Task<PartReplies> Hold(IEnumerable<TransactionPart> parts, bool isContended = true) =>

@@ -12,7 +12,8 @@ namespace KvStore.Listeners.Keys;
 /// <summary>
 /// Runs a group of commands such as MSET, DEL and EXISTS as one transaction at the leaders of their keys. No stored value is
 /// copied to this node. Thread-safe.
-/// <para>Invariant: only a transaction that has certainly changed nothing is repeated.</para>
+/// <para>Invariant: only a transaction that has certainly changed nothing, and that no later command has followed, is
+/// repeated.</para>
 /// </summary>
 internal sealed class ScatterRunner(KeyValueGateway gateway, Func<Ring> ring) : ILaneRunner
 {
@@ -33,14 +34,18 @@ internal sealed class ScatterRunner(KeyValueGateway gateway, Func<Ring> ring) : 
         ReplyMemory.Current = group[0].Memory?.WaitingAtMost(gateway.Memory.MaxWait, gateway.Time);
         var onlyReads = group.TrueForAll(static call => !CommandTable.Find(call.Invocation.Name)!.IsWrite);
         if (onlyReads && await TryRead(bucket, group, PartitionOf) is { } read)
-            return OutcomesOf(group, read);
+            return OutcomesOf(group, read, mayRepeat: true);
         group[0].RunsLong = commands.KeyCount > BatchLimits.MaxKeys;
-        var runner = new CrossPartitionRunner(gateway)
+        var isPlaced = false;
+        var runner = new CrossPartitionRunner(gateway) { IsInspection = IsInspection(group), TryPlace = TryPlace };
+        var outcome = await runner.Run(bucket, commands, CancellationToken.None);
+        return OutcomesOf(group, outcome, mayRepeat: !isPlaced);
+
+        bool TryPlace()
         {
-            IsInspection = IsInspection(group),
-            OnPrepared = () => group.ForEach(static call => call.Origin?.OnPrepared?.Invoke()),
-        };
-        return OutcomesOf(group, await runner.Run(bucket, commands, CancellationToken.None));
+            foreach (var call in group) isPlaced |= call.Origin?.TryPlace?.Invoke() == true;
+            return isPlaced;
+        }
     }
 
     /// <summary>Such a call runs alone.</summary>
@@ -62,11 +67,12 @@ internal sealed class ScatterRunner(KeyValueGateway gateway, Func<Ring> ring) : 
     private static List<(Invocation, ParsedCommand?)> StepsOf(List<LaneCall> group) =>
         group.ConvertAll(static call => (call.Invocation, (ParsedCommand?)call.Command));
 
-    private static List<Outcome<Reply>> OutcomesOf(List<LaneCall> group, Outcome<Reply> outcome)
+    private static List<Outcome<Reply>> OutcomesOf(List<LaneCall> group, Outcome<Reply> outcome, bool mayRepeat)
     {
         if (outcome.TryGet(out var reply, out _) && reply is Reply.List replies)
             return [.. replies.Items.Select(static own => new Outcome<Reply>(own))];
-        if (group.Count == 1 || outcome.Problem is { Code: "UNKNOWN" }) return [.. Enumerable.Repeat(outcome, group.Count)];
+        var isFinal = !mayRepeat || group.Count == 1 || outcome.Problem is { Code: "UNKNOWN" };
+        if (isFinal) return [.. Enumerable.Repeat(outcome, group.Count)];
 
         // A limit or an unavailable partition may concern only one call, so each then gets its own transaction.
         foreach (var call in group) call.RunsAlone = true;

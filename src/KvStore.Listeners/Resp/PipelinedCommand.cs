@@ -139,10 +139,13 @@ internal sealed class PipelinedCommand(RespPipeline pipeline, string name, RespV
     /// <summary>The reply writer rethrows the exception, which ends the connection.</summary>
     public void OnFailure(Exception failure) => Finish(Captured(failure), RespReply.Null, pipeline.Time.GetTimestamp());
 
-    /// <inheritdoc cref="CommandOrigin.OnPrepared"/>
-    public void OnPrepared()
+    /// <inheritdoc cref="CommandOrigin.TryPlace"/>
+    public bool TryPlace()
     {
-        if (Run is { } run) Place(run);
+        // Without a later command, there is nothing to gain from giving up the right to run again.
+        if (Next is null || Run is not { } run) return false;
+        Place(run);
+        return true;
     }
 
     public void Block() => (Duration, _hasBlocked) = (pipeline.Time.GetElapsedTime(StartedAt), true);

@@ -25,6 +25,9 @@ internal sealed class TransactionCoordinator(
     /// <summary>How often a part is prepared again after an unknown outcome.</summary>
     private const int MaxRepeats = 3;
 
+    /// <summary>Recovery proposes an abort after two seconds at the earliest. The other second is for the proposal.</summary>
+    private static readonly TimeSpan EarlyProposal = TimeSpan.FromSeconds(PartRecovery.MinChecks - 2);
+
     private static readonly TransactionOutcome Conflict = new TransactionOutcome.NotDone(CommandFailure.Contention);
     private static readonly TransactionOutcome Unavailable = new TransactionOutcome.NotDone(CommandFailure.TooFewPrimaries);
 
@@ -35,7 +38,8 @@ internal sealed class TransactionCoordinator(
     private Phase _phase;
     private TimeSpan _deadline, _delay;
     private int _round, _inFlight;
-    private bool _isContended, _mayTryAgain;
+    private bool _isContended, _mayTryAgain, _isProposedEarly;
+    private TimeSpan? _startedAt;
 
     /// <summary>The lowest rank of the earlier calls. Their replies are in use, so their parts cannot be released.</summary>
     private int _lowestKept = int.MaxValue;
@@ -65,8 +69,10 @@ internal sealed class TransactionCoordinator(
     /// <summary>Whether another call may follow.</summary>
     public bool IsOpen => _phase < Phase.Deciding;
 
-    /// <summary>Whether every part is reserved, and only a failure can keep the proposed commit from being chosen.</summary>
-    public bool IsDeciding => _phase == Phase.Deciding;
+    /// <summary>
+    /// Whether it has proposed its commit well before recovery may abort a part, so that only a failure can prevent it.
+    /// </summary>
+    public bool ExpectsCommit => _phase == Phase.Deciding && Outcome is null && _isProposedEarly;
 
     /// <summary>Sets the call that <see cref="Start"/> begins, and the time by which its parts must have run.</summary>
     public void Accept(TransactionCall call, TimeSpan deadline)
@@ -100,6 +106,7 @@ internal sealed class TransactionCoordinator(
 
     public void Start(TimeSpan now, List<StepRequest> requests)
     {
+        _startedAt ??= now;
         if (_call.Ending == CallEnding.Abort || HasTwoPartsInOnePartition()) Abort(Conflict, now, requests);
         else Advance(waitsFirst: _isContended, now, requests);
         _delay = TimeSpan.Zero;
@@ -277,6 +284,7 @@ internal sealed class TransactionCoordinator(
             // Even parts that change nothing need the decision. Recovery may have released one, and another client may have
             // changed its keys before the next part was read. Only a chosen commit proves that this has not happened.
             _phase = Phase.Deciding;
+            _isProposedEarly = now - _startedAt < EarlyProposal;
             _deadline = now + timeout;
             var commit = TransactionDecision.Commit([.. _parts.Values.Select(static part => part.Stamp!.Value)]);
             Send(default, new TransactionStep(StepKind.Propose, name) { Decision = commit }, index: 0, requests);

@@ -91,7 +91,7 @@ internal readonly record struct CommandScope(CommandScope.Sharing Company, Comma
 
         // The steps that have no keys, such as PUBLISH, run after the commit.
         var endsWithCommit = steps?.TrueForAll(static step => step.Info.Resolve is not null) ?? true;
-        if (endsWithCommit && !runsAlone) command.Origin.OnPrepared = command.OnPrepared;
+        if (endsWithCommit && !runsAlone) command.Origin.TryPlace = command.TryPlace;
         if (keys.Count > 0) return scope;
         return new CommandScope(runsAlone || steps is not null ? Sharing.Alone : Sharing.Unordered, Extent.None);
     }

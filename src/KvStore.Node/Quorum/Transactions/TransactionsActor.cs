@@ -154,12 +154,13 @@ internal sealed class TransactionsActor : ReceiveActor
         var isContended = false;
         var hasReplied = false;
         var hasSentSteps = false;
+        var isPlaced = false;
         foreach (var part in call.Parts) isContended |= (_users[part.Key] = _users.GetValueOrDefault(part.Key) + 1) > 1;
         isContended |= call.IsContended;
         transaction.Accept(call with { IsContended = isContended, AwaitsFinish = run.AwaitsFinish }, deadline);
         Drive(transaction, _ =>
         {
-            if (transaction is { IsDeciding: true, Outcome: null } && !run.AwaitsFinish) run.OnPrepared?.Invoke();
+            if (transaction.ExpectsCommit && !run.AwaitsFinish) isPlaced = run.TryPlace?.Invoke() == true;
             if (hasReplied || transaction.Outcome is not { } outcome) return;
             hasReplied = true;
             foreach (var part in call.Parts)
@@ -167,7 +168,9 @@ internal sealed class TransactionsActor : ReceiveActor
                 if (--_users[part.Key] == 0) _users.Remove(part.Key);
             }
 
-            var mayRestart = run.Call is null && outcome is TransactionOutcome.NotDone { Reason: CommandFailure.Contention };
+            // Once later commands have started, another attempt would overwrite what they have written.
+            var isConflict = outcome is TransactionOutcome.NotDone { Reason: CommandFailure.Contention };
+            var mayRestart = run.Call is null && isConflict && !isPlaced;
 
             // The bucket's placement has changed since the parts were divided, so they conflict with each other. Every restart
             // would end at once in the same way, until the stack overflowed.
@@ -276,10 +279,11 @@ internal sealed class TransactionsActor : ReceiveActor
         public bool AwaitsFinish { get; init; }
 
         /// <summary>
-        /// Is called when the commit is proposed, unless <see cref="AwaitsFinish"/>, and again if the transaction restarts. It
-        /// runs in the actor, and must not block.
+        /// Is called if the transaction <see cref="TransactionCoordinator.ExpectsCommit"/>, unless <see cref="AwaitsFinish"/>.
+        /// Returns whether later commands may now start, in which case an abort is final. It runs in the actor, and must not
+        /// block.
         /// </summary>
-        public Action? OnPrepared { get; init; }
+        public Func<bool>? TryPlace { get; init; }
     }
 
     /// <param name="Outcome">Null if the node was too busy to begin.</param>
