@@ -1,14 +1,17 @@
 using KvStore.Commands.Codecs;
 using KvStore.Commands.Transactions;
+using KvStore.Core.Calls;
 using KvStore.Core.Identity;
 using KvStore.Core.Transactions;
 using KvStore.Listeners.Keys;
+using KvStore.Node.Actors;
+using KvStore.Node.Calls;
 using KvStore.Simulator.Redis;
 using static KvStore.Simulator.Tests.Redis.RedisScript;
 
 namespace KvStore.Simulator.Tests.Ordering;
 
-/// <summary>A transaction that recovery aborts while it waits, and that starts again, still precedes the next commands.</summary>
+/// <summary>A transaction that recovery aborts takes effect before the next commands of its connection, or not at all.</summary>
 public sealed class SlowTransactionSpec
 {
     /// <summary>Recovery leaves a part with this many keys alone for longer than the test holds it.</summary>
@@ -37,6 +40,32 @@ public sealed class SlowTransactionSpec
         foreach (var key in Keys) await client.Expect($"GET {key}", "$new");
         await client.Expect("GET {held}0", "$old");
     });
+
+    [Fact]
+    public void One_that_is_aborted_after_the_next_command_has_started_is_refused() => Run(async (world, cluster) =>
+    {
+        var client = await cluster.Connect(0);
+        await client.Expect("MSET a 0 b 0", "+OK");
+        await world.Delay(Second);
+        var coordinator = cluster.Nodes.Machine(0);
+        coordinator.Process.Observer = message =>
+        {
+            if (IsProposal(message)) coordinator.Pause();
+        };
+
+        client.Send("MSET a old b old", "SET a new");
+        await world.Delay(4.5 * Second);
+        coordinator.Process.Observer = null;
+        coordinator.Resume();
+
+        Assert.Equal(['-', '+'], (await client.Receive(2)).Select(reply => reply.Kind));
+        await client.Expect("GET a", "$new");
+        await client.Expect("GET b", "$0");
+    });
+
+    private static bool IsProposal(object message) => message is MessageBatch batch
+        ? Array.Exists(batch.Entries, entry => IsProposal(entry.Message))
+        : message is InternalCommand { Command.Kind: InvocationKind.Rows };
 
     private static TransactionPart PartWithManyKeys(string bucket)
     {
