@@ -112,6 +112,25 @@ public sealed class LatchesSpec
     });
 
     [Fact]
+    public void A_put_of_another_port_that_waits_for_a_pipeline_keeps_its_time_to_live() => Run(async (world, cluster) =>
+    {
+        var producer = await ConnectWithSlowSyncs(world, cluster);
+        producer.Send([.. SlowWrites("slow"), "SET session 1"]);
+        await world.Delay(SlowSync);
+        var key = new BucketKey(BucketName.Default, Key.Of("session"));
+        var put = new ClientProtocol.Put(new RequestId(9, 1), key, "2"u8.ToArray(), 5 * Second)
+        {
+            ExpiresAt = cluster.Nodes.Listener(1)!.Spaces.Gateway.Now + (long)(3 * SlowSync).TotalMilliseconds,
+            HasRelativeExpiry = true,
+        };
+
+        await cluster.Nodes.Coordinator(1)!.Ask<ClientProtocol.PutDone>(put, Timeout.InfiniteTimeSpan);
+
+        await producer.Receive(SlowLines + 1);
+        await producer.Expect("GET session", "$2");
+    });
+
+    [Fact]
     public void A_long_chain_of_slow_moves_precedes_the_write_behind_it() => Run(async (world, cluster) =>
     {
         const int Moves = 100;

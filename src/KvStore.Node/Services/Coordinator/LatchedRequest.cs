@@ -1,4 +1,5 @@
 using Akka.Actor;
+using KvStore.Client.Requests;
 using KvStore.Core.Buckets;
 using KvStore.Core.Calls;
 using KvStore.Core.Identity;
@@ -55,7 +56,8 @@ internal sealed class LatchedRequest : ILatchHolder, IReplyHandler
     {
         var waited = _shard.Context.Alarms.Now - _arrivedAt;
         var rest = Times.Longest(_envelope.Request.Budget - waited, TimeSpan.Zero);
-        var resumed = new WaitingRequest.Resumed(IsRead ? _envelope : Holding(claim), rest) { NeedsPass = true };
+        var envelope = IsRead ? _envelope : Holding(claim) with { Request = RelativeExpiry.Postponed(_envelope.Request, waited) };
+        var resumed = new WaitingRequest.Resumed(envelope, rest) { NeedsPass = true };
         _shard.Self.Tell(resumed, ActorRefs.NoSender);
     }
 
