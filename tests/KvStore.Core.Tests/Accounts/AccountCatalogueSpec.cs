@@ -77,6 +77,23 @@ public sealed class AccountCatalogueSpec
         Assert.True(_catalogue.IsRevoked(CertificateId.Of("CN=ca", "A")) && _catalogue.IsRevoked(second));
     }
 
+    [Theory]
+    [InlineData("O = \"Acme, Inc.\", ST = Utah, CN = Issuing A", true)]
+    [InlineData(@"issuer=CN=Issuing A,ST=Utah,O=Acme\, Inc.", true)]
+    [InlineData("/O=Acme, Inc./ST=Utah/CN=Issuing A", true)]
+    [InlineData("O = \"Acme, Inc.\", ST = Utah, CN = Issuing B", false)]
+    [InlineData("CN=Issuing A", false)]
+    public void A_revocation_applies_however_a_tool_spells_the_issuer(string typed, bool applies)
+    {
+        var certificate = CertificateId.Of("CN=Issuing A, S=Utah, O=\"Acme, Inc.\"", "0A");
+
+        Done(new AccountChange.Revoke(new RevokedCertificate(CertificateId.Of(typed, "a"), "", 0)));
+
+        Assert.Equal(applies, _catalogue.IsRevoked(certificate));
+        Done(new AccountChange.Unrevoke(applies ? certificate : CertificateId.Of(typed, "a")));
+        Assert.Empty(_catalogue.Revoked);
+    }
+
     [Fact]
     public void A_restore_does_not_open_a_disabled_default()
     {

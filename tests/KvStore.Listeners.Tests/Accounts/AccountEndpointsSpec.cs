@@ -32,6 +32,7 @@ public sealed class AccountEndpointsSpec(AccountsFixture node) : IClassFixture<A
     [InlineData(409, "DELETE /v1/accounts/reader/access-keys/top-secret", null)]
     [InlineData(409, "POST /v1/accounts/reader/certificates?name=writer", null)]
     [InlineData(400, "POST /v1/revoked-certificates?issuer=CN%3Da&serial=xyz", null)]
+    [InlineData(400, "POST /v1/revoked-certificates?issuer=CN%3DM%5CC3%5CBCller&serial=1", null)]
     [InlineData(404, "DELETE /v1/revoked-certificates?issuer=CN%3Da&serial=1", null)]
     public async Task An_invalid_change_is_refused_and_audited_without_its_secret(int status, string request, string? body)
     {

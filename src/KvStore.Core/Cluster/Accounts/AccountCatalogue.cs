@@ -21,13 +21,13 @@ internal sealed class AccountCatalogue
     public static readonly AccountCatalogue Empty = new([], []);
 
     private readonly Dictionary<string, Account> _byName = [], _byCertificateName = [], _byAccessKey = [];
-    private readonly HashSet<CertificateId> _revoked;
+    private readonly ILookup<string, CertificateId> _revokedBySerial;
 
     public AccountCatalogue(IEnumerable<Account> accounts, IEnumerable<RevokedCertificate> revoked)
     {
         Accounts = [.. accounts.OrderBy(account => account.Name, StringComparer.Ordinal)];
         Revoked = [.. revoked.DistinctBy(certificate => certificate.Id)];
-        _revoked = [.. Revoked.Select(certificate => certificate.Id)];
+        _revokedBySerial = Revoked.ToLookup(certificate => certificate.Id.Serial, certificate => certificate.Id);
         foreach (var account in Accounts)
         {
             _byName[account.Name] = account;
@@ -69,7 +69,7 @@ internal sealed class AccountCatalogue
 
     public Account? FindByAccessKey(string id) => _byAccessKey.GetValueOrDefault(id);
 
-    public bool IsRevoked(CertificateId certificate) => _revoked.Contains(certificate);
+    public bool IsRevoked(CertificateId certificate) => _revokedBySerial[certificate.Serial].Any(certificate.Matches);
 
     /// <summary>Whether someone can log in as this account and manage accounts.</summary>
     public bool IsUsableAdmin(Account account) =>
@@ -92,7 +92,7 @@ internal sealed class AccountCatalogue
             AccountChange.Alter alter => With([alter.Edit(Find(alter.Name) ?? alter.IfMissing!) with { Name = alter.Name }], []),
             AccountChange.Drop drop => new(Accounts.Where(account => !drop.Names.Contains(account.Name)), Revoked),
             AccountChange.Revoke revoke => With([], [revoke.Certificate]),
-            AccountChange.Unrevoke undo => new(Accounts, Revoked.Where(revoked => revoked.Id != undo.Certificate)),
+            AccountChange.Unrevoke undo => new(Accounts, Revoked.Where(revoked => !revoked.Id.Matches(undo.Certificate))),
             AccountChange.Restore restore => With(restore.Backup.Accounts, restore.Backup.Revoked),
             _ => throw new ArgumentOutOfRangeException(nameof(change)),
         };

@@ -1,4 +1,5 @@
 using System.Security.Cryptography.X509Certificates;
+using System.Text.RegularExpressions;
 
 namespace KvStore.Core.Accounts;
 
@@ -8,7 +9,7 @@ namespace KvStore.Core.Accounts;
 /// </summary>
 /// <param name="Issuer">The distinguished name of its authority.</param>
 /// <param name="Serial">Its serial number, in upper-case hexadecimal digits without leading zeros.</param>
-internal sealed record CertificateId(string Issuer, string Serial)
+internal sealed partial record CertificateId(string Issuer, string Serial)
 {
     public static CertificateId Of(X509Certificate2 certificate) => Of(certificate.Issuer, certificate.SerialNumber);
 
@@ -22,4 +23,19 @@ internal sealed record CertificateId(string Issuer, string Serial)
     public static string NameOf(X509Certificate2 certificate) => certificate.SubjectName.EnumerateRelativeDistinguishedNames()
         .FirstOrDefault(part => !part.HasMultipleElements && part.GetSingleElementType().Value == "2.5.4.3")
         ?.GetSingleElementValue() ?? "";
+
+    /// <summary>
+    /// Whether both name one certificate. Tools print a name's attributes in either order, and differ in their labels, spaces and
+    /// quotes: .NET's <c>CN=A, S=Utah</c> is OpenSSL's <c>ST = Utah, CN = A</c>.
+    /// </summary>
+    public bool Matches(CertificateId other) =>
+        Serial == other.Serial && (Issuer == other.Issuer || ValuesOf(Issuer).SequenceEqual(ValuesOf(other.Issuer)));
+
+    private static IEnumerable<string> ValuesOf(string name) => Label().Split(name)
+        .Select(value => string.Concat(value.Where(char.IsLetterOrDigit)).ToUpperInvariant())
+        .Where(value => value.Length > 0)
+        .Order(StringComparer.Ordinal);
+
+    [GeneratedRegex(@"(?:^|[,/+;])(?:\s*[\w.]+\s*=)+")]
+    private static partial Regex Label();
 }

@@ -1,3 +1,4 @@
+using System.Text.RegularExpressions;
 using KvStore.Core.Accounts;
 using KvStore.Listeners.Runtime;
 using KvStore.Node;
@@ -7,7 +8,7 @@ using Microsoft.AspNetCore.Routing;
 namespace KvStore.Listeners.Http.Accounts;
 
 /// <summary>HTTP routes for the list of revoked certificates. A certificate is named by its issuer and serial number.</summary>
-internal static class RevocationEndpoints
+internal static partial class RevocationEndpoints
 {
     private const string Path = "/v1/revoked-certificates";
 
@@ -34,12 +35,29 @@ internal static class RevocationEndpoints
             request => Change(node, request, id => new AccountChange.Unrevoke(id)));
     }
 
-    private static async Task<IResult> Change(KvNode node, HttpRequest request, Func<CertificateId, AccountChange> change) =>
-        request.Query["issuer"] is [{ } issuer] && issuer.Contains('=', StringComparison.Ordinal)
-        && request.Query["serial"] is [{ } serial] && serial.Any(char.IsAsciiHexDigit)
-        && serial.All(digit => digit == ':' || char.IsAsciiHexDigit(digit))
-            ? await AccountResponses.Change(node, request, change(CertificateId.Of(issuer, serial)))
-            : RingEndpoints.Malformed(
+    private static async Task<IResult> Change(KvNode node, HttpRequest request, Func<CertificateId, AccountChange> change)
+    {
+        var issuer = request.Query["issuer"] is [{ } name] ? name : "";
+        var serial = request.Query["serial"] is [{ } digits] ? digits : "";
+        var isSerial = serial.Any(char.IsAsciiHexDigit) && serial.All(digit => digit == ':' || char.IsAsciiHexDigit(digit));
+        if (!isSerial || !issuer.Contains('=', StringComparison.Ordinal))
+        {
+            return RingEndpoints.Malformed(
                 "A certificate is named by its issuer, such as 'CN=KvStore CA', and its serial number in hexadecimal digits. "
                 + "Nothing was changed. Give each once, as ?issuer=NAME&serial=DIGITS.");
+        }
+
+        // Such a name would match no certificate, and the revocation would have no effect.
+        if (HttpMethods.IsPost(request.Method) && EscapedByte().IsMatch(issuer))
+        {
+            return RingEndpoints.Malformed(
+                "The issuer's name has escaped bytes. Nothing was changed. Write the characters themselves, as "
+                + "openssl x509 -issuer -nameopt utf8 prints them, or revoke the certificate by its file.");
+        }
+
+        return await AccountResponses.Change(node, request, change(CertificateId.Of(issuer, serial)));
+    }
+
+    [GeneratedRegex(@"\\x?[0-9A-F]{2}")]
+    private static partial Regex EscapedByte();
 }
