@@ -79,6 +79,20 @@ public sealed class NodeIssuerSpec : IDisposable
         Assert.Contains("serverAuth and clientAuth", await node.Says("keeps its previous"), StringComparison.Ordinal);
     }
 
+    [Fact]
+    public async Task A_root_that_is_left_in_the_CA_file_without_its_intermediate_is_refused()
+    {
+        using var next = new TestAuthority("next");
+        await using var node = Start("node", Ours, alsoTrusts: Ours);
+
+        next.Issue(_folder, "renewed");
+        File.WriteAllText(Path.Combine(_folder, "node.ca.pem"), $"{_company.Pem}\n{next.Pem}");
+        foreach (var kind in (string[])["key", "pem"])
+            File.Copy(Path.Combine(_folder, $"renewed.{kind}"), Path.Combine(_folder, $"node.{kind}"), overwrite: true);
+
+        Assert.Contains("CN=company", await node.Says("would trust everything that it signs"), StringComparison.Ordinal);
+    }
+
     private static Connections.Connector Connections(TestSystem system) => SocketTransport.Of(system.System)!.Connections;
 
     private TestSystem Start(string name, string? issuer, string? alsoTrusts = null)

@@ -107,6 +107,7 @@ internal sealed class ListenerTls : IDisposable
         {
             var next = new State(Settings.ReadAgain());
             if (next.Keys.IsSameAs(_state.Keys)) return null;
+            if (_state.Keys.WhyNotReplacedBy(next.Keys) is { } tooWide) return tooWide;
             _state = next;
             _log.Info("The listeners have reloaded their certificates. Their own is: {0}", next.Keys.Description);
             foreach (var warning in next.Settings.Warnings) _log.Warning("{0}", warning);

@@ -124,6 +124,7 @@ internal sealed class TlsHandshake : IDisposable
             if (keys.IsSameAs(_rules.Keys)) return null;
             if (!keys.TrustsItself && _rules.Keys.TrustsItself)
                 return $"The certificate {keys.Description}, is not valid now, or its authority is not among the trusted ones.";
+            if (_rules.Keys.WhyNotReplacedBy(keys) is { } tooWide) return tooWide;
             var next = _rules with { Keys = keys };
             var mayHostNode = !_rules.IsApplication && _rules.WhyNoNode is null;
             if (mayHostNode && next.WhyNoNode is { } unfit) return unfit;

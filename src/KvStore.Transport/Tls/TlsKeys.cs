@@ -65,6 +65,18 @@ internal sealed class TlsKeys
 
     public bool IsClient(PresentedChain peer) => _clientIssuers.AreAbove(peer, PresentedChain.ClientUse);
 
+    /// <summary>
+    /// Returns why reloaded files must not replace these, or null. A root whose intermediate authority is removed from the CA
+    /// file would become an issuer, and any certificate that an organization's root has signed could then pose as a node.
+    /// </summary>
+    public string? WhyNotReplacedBy(TlsKeys next)
+    {
+        var promoted = HasNodeUses ? _nodeIssuers.FindPromotedIn(next._nodeIssuers) : null;
+        if (promoted is null || promoted.Subject == next.Own?.Issuer) return null;
+        return $"The CA file lists {promoted.Subject} without an intermediate CA below it, so the cluster would trust everything "
+            + "that it signs. Remove it from the file too, or list its intermediate CA.";
+    }
+
     public bool IsSameAs(TlsKeys other) =>
         Own?.Thumbprint == other.Own?.Thumbprint && AreSame(Between, other.Between) && AreSame(Authorities, other.Authorities)
         && AreSame(ClientAuthorities, other.ClientAuthorities);

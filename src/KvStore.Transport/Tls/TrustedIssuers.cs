@@ -35,6 +35,10 @@ internal sealed class TrustedIssuers
     /// <summary>Returns whether a certificate is valid for these uses, and its chain has one of the authorities.</summary>
     public bool AreAbove(PresentedChain peer, params Oid[] uses) => peer.ValidIssuersUnder(_listed, uses).Any(Includes);
 
+    /// <summary>Returns a listed authority that only completes chains here, but signs for the cluster there; or null.</summary>
+    public X509Certificate2? FindPromotedIn(TrustedIssuers next) =>
+        _listed.FirstOrDefault(authority => !Includes(authority) && next.Includes(authority));
+
     private static string KeyOf(X509Certificate2 authority) => authority.GetPublicKeyString();
 
     private bool Includes(X509Certificate2 authority) => _keys.Contains(KeyOf(authority));
