@@ -99,6 +99,8 @@ internal sealed class NodeLatches(NodeId self, IScheduler clock, Action<IActorRe
 
     private void Close()
     {
+        // The requested flush may be the one that ends here, and the requests that resume need another.
+        _isFlushRequested &= _table.HasUpdates;
         if (!Standby.IsAwake) Standby.Resume(Now);
         (LatchClaim Claim, List<ILatchHolder> Holders)[] granted = [.. _table.Granted];
         _table.Granted.Clear();
