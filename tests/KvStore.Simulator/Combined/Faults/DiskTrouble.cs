@@ -5,6 +5,7 @@ using KvStore.Data;
 using KvStore.Node;
 using KvStore.Node.AntiEntropy;
 using KvStore.Simulator.Disks;
+using KvStore.Storage;
 
 namespace KvStore.Simulator.Combined.Faults;
 
@@ -106,7 +107,18 @@ internal sealed class DiskTrouble(Testbed testbed, Supervisor supervisor, FaultP
 
         bool IsStillFull() => Nodes.Node(node) == process && IsFull(node);
 
-        bool IsStored(BucketKey key) => process.Disk.Store.Contains(DataKeys.State(process.Ring.PartitionOf(key), key));
+        bool IsStored(BucketKey key)
+        {
+            try
+            {
+                return process.Disk.Store.Contains(DataKeys.State(process.Ring.PartitionOf(key), key));
+            }
+            catch (CorruptionException)
+            {
+                // No table is damaged while the disk is full, so the lookup has already passed all that could hold the key.
+                return false;
+            }
+        }
     }
 
     /// <summary>
