@@ -30,7 +30,7 @@ public sealed class FlushInNetworkPartitionSpec
             Assert.Matches("^-ERR Unreachable nodes .*Nothing was changed", $"{await sides.Majority.Ask("FLUSHALL")}");
             Assert.Matches("^-ERR Unreachable nodes .*Nothing was changed", $"{await sides.Minority.Ask("FLUSHDB")}");
             Assert.Equal(RingCommands.Outcome.Refused, await Drop(sides, Jobs));
-            Assert.Equal(RingCommands.Outcome.Done, await Drop(sides, BucketName.Create(RedisCluster.Strong)));
+            Assert.Equal(RingCommands.Outcome.Refused, await Drop(sides, BucketName.Create(RedisCluster.Strong)));
             await sides.Minority.Expect("SET {t}cart book", "+OK");
 
             await sides.Heal();

@@ -32,11 +32,11 @@ internal sealed record MissingQuorum(BucketName Bucket, ImmutableArray<NodeId> M
     /// <param name="isMissing">Selects the other missing members.</param>
     /// <param name="including">The members in question, which count as missing.</param>
     public static MissingQuorum? Find(Ring ring, Func<NodeId, bool> isMissing, IReadOnlyCollection<NodeId> including) =>
-        Find(ring, ring.Buckets.Definitions, isMissing, including);
+        Find(ring, ring.Buckets.Definitions.Where(bucket => !bucket.IsStrong), isMissing, including);
 
     /// <summary>
     /// Returns a write quorum of absent members in a bucket that the next ring empties or drops, or null. Until they learn of
-    /// that ring, they acknowledge writes that it deletes.
+    /// that ring, they acknowledge writes that it deletes. In a strong bucket, they must be a majority of some log.
     /// </summary>
     public static MissingQuorum? OfDeletion(Ring ring, Ring next, IReadOnlyCollection<NodeId> absent)
     {
@@ -51,8 +51,8 @@ internal sealed record MissingQuorum(BucketName Bucket, ImmutableArray<NodeId> M
         if (including.Count == 0) return null;
         var missing = ring.Members.Select(member => member.Id)
             .Where(node => including.Contains(node) || ring.IsLost(node) || isMissing(node)).ToImmutableArray();
-        var bucket = buckets.Where(bucket => !bucket.IsStrong).DistinctBy(bucket => bucket.Quorum)
-            .FirstOrDefault(bucket => Orders(ring).Any(order => FormQuorum(order, bucket.Quorum.Among(order.Length))));
+        var bucket = buckets.DistinctBy(WriteQuorumOf)
+            .FirstOrDefault(bucket => Orders(ring).Any(order => FormQuorum(order, WriteQuorumOf(bucket).Among(order.Length))));
         return bucket is null ? null : new MissingQuorum(bucket.Name, missing);
 
         bool FormQuorum(ImmutableArray<NodeId> order, Quorum quorum)
@@ -64,6 +64,9 @@ internal sealed record MissingQuorum(BucketName Bucket, ImmutableArray<NodeId> M
             return holders.Exists(including.Contains);
         }
     }
+
+    private static Quorum WriteQuorumOf(BucketDefinition bucket) =>
+        bucket.IsStrong ? Quorum.OfMajorities(bucket.Quorum.N).Strict : bucket.Quorum;
 
     /// <summary>
     /// Returns the orders of primaries and fallbacks in which a write can have had its quorum. Until a partition is read from its
