@@ -174,7 +174,8 @@ internal sealed class OpenTransaction(KeyValueGateway gateway)
             ticket.Dispose();
             return new TransactionsActor.Ended(Outcome: null) { Refusal = paused.Text };
         }
-        run = run with { Open = _open, AwaitsFinish = HasScript || gateway.HasTrackingClients() };
+        var isObserved = gateway.HasTrackingClients() || gateway.Announcements.Events != default;
+        run = run with { Open = _open, AwaitsFinish = HasScript || isObserved };
         _open = null;
         var ended = await AskAsLoad(run, ticket).WaitAsync(cancelled);
         _open = ended?.Open;
