@@ -174,7 +174,7 @@ internal sealed class OpenTransaction(KeyValueGateway gateway)
             ticket.Dispose();
             return new TransactionsActor.Ended(Outcome: null) { Refusal = paused.Text };
         }
-        var isObserved = gateway.HasTrackingClients() || gateway.Announcements.Events != default;
+        var isObserved = gateway.HasTrackingClients() || gateway.Announcements.Events.WantsChanges(run.Key.Bucket);
         run = run with { Open = _open, AwaitsFinish = HasScript || isObserved };
         _open = null;
         var ended = await AskAsLoad(run, ticket).WaitAsync(cancelled);
