@@ -134,6 +134,49 @@ public sealed class JournalRestoreSpec : IAsyncLifetime
         Assert.Equal(1, await ahead.GetAsync<int>("events"));
     }
 
+    [Fact]
+    public async Task A_projection_that_is_ahead_of_a_physically_restored_journal_has_a_problem_until_that_is_cleared()
+    {
+        await Group.Start();
+        await Host.AskDiary("saved");
+        await CatchUp(Counter("level"));
+        await Kv("backup saved", 0, "");
+        await Host.AskDiary("lost");
+        await CatchUp(Counter("ahead"));
+        await Kv("backup later", 0, "");
+        await RestoreDirectory("saved");
+        await Kv("restore later --bucket projection-ahead --yes", 0, "");
+        var level = Counter("level");
+        var ahead = Counter("ahead");
+
+        Assert.Matches("restored.*Rebuild", (await ahead.GetStatusAsync()).Problem);
+        await Host.AskDiary("new");
+        Assert.Null(await CatchUp(level));
+        Assert.Matches("restored.*Rebuild", await CatchUp(ahead));
+        await Kv($"delete {ProjectionStore.DefectKey} --bucket projection-ahead", 0, "");
+        Assert.Null(await CatchUp(ahead));
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task A_projection_notices_an_event_that_was_deleted_next_to_a_physical_restore(bool isBefore)
+    {
+        await Group.Start();
+        await Host.AskDiary("handled");
+        await CatchUp(Counter("count"));
+        if (isBefore) await Host.AskDiary("deleted");
+        await Kv("backup saved", 0, "");
+        await RestoreDirectory("saved");
+        if (!isBefore) await Host.AskDiary("deleted");
+        await Host.AskDiary("kept");
+        var projection = Counter("count");
+
+        await (await projection.Journal.Open()).Delete(Key.Of("diary"), to: 2);
+
+        Assert.Matches("deleted before the projection handled", await CatchUp(projection));
+    }
+
     /// <summary>Returns the problem that the projection has then.</summary>
     private static async Task<string?> CatchUp(KvProjection projection)
     {
@@ -148,6 +191,16 @@ public sealed class JournalRestoreSpec : IAsyncLifetime
 
     private KvProjection Counter(string name) =>
         new(Host.System, name, async (_, keys) => keys.Put("events", await keys.GetAsync<int>("events") + 1), new());
+
+    private async Task RestoreDirectory(string backup)
+    {
+        await Group.Stop();
+        var options = Host.Options!;
+        options.DataDirectory += "-restored";
+        options.RestorePlan = Path.Combine(Group.Folder, "plan.json");
+        await KvCommand.Succeeds(Group, "restore", backup, "--write-plan", options.RestorePlan, "--address", Host.Address);
+        await Group.Start();
+    }
 
     private async Task StartAfresh(string command)
     {

@@ -94,8 +94,10 @@ internal sealed class JournalReader(BucketName bucket, JournalLayout layout, Fun
     /// <summary>Waits until an index lists every confirmed event. A write is confirmed without it if the index is slow.</summary>
     public async Task AwaitIndex(Key index) => await Task.WhenAll(_slices.Select(slice => send(new AwaitOutbox(slice, index))));
 
-    public async Task<long> LastOffset(Key index) =>
-        JournalKeys.ReadCounter((await Get(new BucketKey(bucket, index), JournalKeys.Counter))[0]);
+    public async Task<IssuedOffsets> Offsets(Key index) =>
+        IssuedOffsets.Decode((await Get(new BucketKey(bucket, index), JournalKeys.Counter))[0]);
+
+    public async Task<long> LastOffset(Key index) => (await Offsets(index)).Last;
 
     /// <summary>Returns the offset that a number of entries follow. Deleted events have left holes, so it has to count.</summary>
     public async Task<long> OffsetBeforeLast(Key index, int count)

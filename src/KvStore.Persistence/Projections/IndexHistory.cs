@@ -13,17 +13,22 @@ namespace KvStore.Persistence.Projections;
 /// <param name="index">The index.</param>
 /// <param name="floor">The offset above which the index continued after the last restore; 0 if there was none.</param>
 /// <param name="restoredTo">The index's last offset in that backup; null if the backup did not have the index.</param>
-internal sealed class IndexHistory(OpenJournal journal, Key index, long floor, long? restoredTo)
+/// <param name="lostOffset">The position's offset if a physical restore or a rewind has taken its event away; or null.</param>
+internal sealed class IndexHistory(OpenJournal journal, Key index, long floor, long? restoredTo, long? lostOffset)
 {
-    /// <summary>After a rewind or a physical restore, offsets continue at the time in microseconds, so they skip more.</summary>
-    private const long ShortestJump = 1_000_000;
+    private const string AheadOfBackup =
+        "The journal was restored from a backup that does not reach the projection's offset, so the keys may include events "
+        + "that are lost.";
 
-    public static async Task<IndexHistory> Read(OpenJournal journal, Key index)
+    /// <summary>The position must be read first, or it could pass the index's last offset in the meantime.</summary>
+    public static async Task<IndexHistory> Read(OpenJournal journal, Key index, ProjectionPosition position)
     {
         var rows = await journal.Reader.Get(journal.Slice(0), JournalKeys.OffsetFloor, JournalKeys.RestoredTo(index));
         var floor = JournalKeys.ReadCounter(rows[0]);
         var isRestored = floor > ImportEndOf(journal.Layout);
-        return new IndexHistory(journal, index, isRestored ? floor : 0, rows[1] is { } row ? JournalKeys.ReadCounter(row) : null);
+        long? restoredTo = rows[1] is { } row ? JournalKeys.ReadCounter(row) : null;
+        long? lostOffset = await IsLost(journal, index, position, floor) ? position.Offset : null;
+        return new IndexHistory(journal, index, isRestored ? floor : 0, restoredTo, lostOffset);
     }
 
     /// <summary>Returns a position in the present journal. A new pass does not expect events that are deleted.</summary>
@@ -34,6 +39,7 @@ internal sealed class IndexHistory(OpenJournal journal, Key index, long floor, l
         {
             Journal = journal.Identity,
             Rewind = await LastRewind(),
+            LostOffset = lostOffset ?? position.LostOffset,
             CheckedTo = beginsPass ? await journal.Reader.LastOffset(index) : position.CheckedTo,
         };
     }
@@ -45,13 +51,13 @@ internal sealed class IndexHistory(OpenJournal journal, Key index, long floor, l
         var precedesRestore = position.Journal != journal.Identity && position.Passed < floor;
         // A position of 0.5.0 may follow a restore by that release, which did not record where the indexes ended.
         var isAhead = restoredTo is { } end ? position.Offset > end : position.Journal is not null;
-        if (precedesRestore && isAhead)
-            return "The journal was restored from a backup that does not reach the projection's offset, so the keys may include "
-                + "events that are lost.";
+        if (precedesRestore && isAhead) return AheadOfBackup;
         var isRewound = position.CheckedTo is not null && await LastRewind() is { } rewind && rewind != position.Rewind;
-        return isRewound
-            ? "kv recover has rewound a part of the journal, so the keys may include events that are lost, or include some twice."
-            : null;
+        if (isRewound)
+            return "kv recover has rewound a part of the journal, so the keys may include events that are lost, or include some "
+                + "twice.";
+        var isUnreported = lostOffset == position.Offset && position.LostOffset != lostOffset;
+        return isUnreported ? AheadOfBackup : null;
     }
 
     /// <summary>Returns the defect of a projection that passes a gap, or null if the gap never had an event.</summary>
@@ -61,10 +67,10 @@ internal sealed class IndexHistory(OpenJournal journal, Key index, long floor, l
     {
         // Imported events have the gaps of their SQL orderings.
         after = Math.Max(after, ImportEndOf(journal.Layout));
-        var skippedByRestore = Math.Max(0, Math.Min(through, floor) - Math.Max(after, restoredTo ?? 0));
+        var skippedByRestore = new OffsetJump(restoredTo ?? 0, floor).CountWithin(after, through);
         var missing = through - after - skippedByRestore;
         if (missing <= 0) return null;
-        if (missing >= ShortestJump && (await ReadRing(isFresh: true)).HasLogFloors) return null;
+        if (missing <= (await journal.Reader.Offsets(index)).CountSkipped(after, through)) return null;
         return $"Events with offsets from {after + 1} to {through} were deleted before the projection handled them, so the keys "
             + "lack their effects. A rebuild cannot bring them back. Let actors delete only events that have been handled.";
     }
@@ -72,12 +78,21 @@ internal sealed class IndexHistory(OpenJournal journal, Key index, long floor, l
     private static long ImportEndOf(JournalLayout layout) =>
         layout.ImportedTo > 0 ? ImportedIndexRow.EndOf(layout.ImportedTo) : 0;
 
-    private Task<Ring> ReadRing(bool isFresh) => journal.Client.RequireRing(isFresh, CancellationToken.None);
+    private static async Task<bool> IsLost(OpenJournal journal, Key index, ProjectionPosition position, long floor)
+    {
+        if (position.Offset <= floor) return false;
+        if (position.Journal is { } origin && !await journal.Continues(origin, position.Offset)) return false;
+        var issued = await journal.Reader.Offsets(index);
+        if (position.Offset <= issued.Last) return issued.HasSkipped(position.Offset);
+
+        // The index jumps only with its next event.
+        return (await journal.Client.RequireRing(isFresh: true, CancellationToken.None)).HasLogFloors;
+    }
 
     /// <summary>Returns the epoch of the last rewind of the index or of a slice, or null.</summary>
     private async Task<string?> LastRewind()
     {
-        var ring = await ReadRing(isFresh: false);
+        var ring = await journal.Client.RequireRing(isFresh: false, CancellationToken.None);
         if (ring.Rewinds.Count == 0) return null;
         var keys = Enumerable.Range(0, journal.Layout.Slices).Select(journal.Slice)
             .Append(new BucketKey(journal.Store.Bucket, index));

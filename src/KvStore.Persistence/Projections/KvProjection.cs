@@ -150,7 +150,8 @@ public sealed class KvProjection
     {
         // A stored defect concerns the keys that the rebuild is deleting.
         if (position.IsClearing) return null;
-        var defect = await Store.Defect(cancelled) ?? await (await IndexHistory.Read(journal, Index)).FindLostEvents(position);
+        var defect = await Store.Defect(cancelled)
+            ?? await (await IndexHistory.Read(journal, Index, position)).FindLostEvents(position);
         return defect is null
             ? null
             : $"{defect} The projection continues. Rebuild it from the stored events, or correct its keys and run: "

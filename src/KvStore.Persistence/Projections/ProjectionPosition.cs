@@ -20,6 +20,9 @@ internal sealed record ProjectionPosition(string? Tag, long Offset)
     /// <summary>The epoch of the journal's last rewind before this commit, or null.</summary>
     public string? Rewind { get; init; }
 
+    /// <summary>An offset whose event the journal has lost, and whose defect has been stored; or null.</summary>
+    public long? LostOffset { get; init; }
+
     /// <summary>The offset after which the projection expects an event for every offset.</summary>
     [JsonIgnore]
     public long Passed => Math.Max(Offset, CheckedTo ?? 0);

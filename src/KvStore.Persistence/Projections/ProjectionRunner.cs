@@ -83,7 +83,7 @@ internal sealed class ProjectionRunner(
         if (_cursor is null || _history is null || _journal != journal.Identity || _position?.IsSameAs(position) != true)
         {
             await RequireSameJournal(journal, position);
-            _history = await IndexHistory.Read(journal, projection.Index);
+            _history = await IndexHistory.Read(journal, projection.Index, position);
             _journal = journal.Identity;
             _cursor = new EventIndexCursor(journal, projection.Index, Offset.Sequence(position.Offset), isLive: true);
             _position = position;

@@ -38,8 +38,9 @@ internal sealed record IndexChange(byte[] Prefix, IReadOnlyList<IndexChunk> Chun
             if (Scans) IndexCounter.HideIfEmpty(rows, Prefix);
             return;
         }
-        var offset = IndexCounter.TryGet(rows, counterKey, out var counter) ? JournalKeys.ReadCounter(counter) : 0;
-        offset = Math.Max(offset, Math.Max(Floor, batch.RewindFloor));
+        var issued = IndexCounter.TryGet(rows, counterKey, out var counter) ? IssuedOffsets.Decode(counter) : IssuedOffsets.None;
+        issued = issued.RaisedTo(Floor, batch.RewindFloor);
+        var offset = issued.Last;
         foreach (var chunk in Chunks)
         {
             if (MayRepeat && ImportedIndexRow.Read(batch, Prefix, chunk.Number)?.Lists(chunk) == true) continue;
@@ -52,7 +53,7 @@ internal sealed record IndexChange(byte[] Prefix, IReadOnlyList<IndexChunk> Chun
             var place = JournalKeys.EncodeCounter(offset);
             rows.Put(offsetKey, earlier.IsEmpty ? place : (byte[])[.. earlier.Span, .. place]);
         }
-        rows.Put(counterKey, JournalKeys.EncodeCounter(offset));
+        rows.Put(counterKey, (issued with { Last = offset }).Encode());
     }
 
     protected override void Write(FieldBuffer fields)

@@ -25,7 +25,7 @@ internal static class JournalKeys
 
     public static readonly Key AllEvents = Key.Of("all"), PersistenceIds = Key.Of("ids");
 
-    /// <summary>In a slice, the number of its last chunk. In an index, its last offset.</summary>
+    /// <summary>In a slice, the number of its last chunk. In an index, its <see cref="IssuedOffsets"/>.</summary>
     public static readonly byte[] Counter = [CounterArea];
 
     /// <summary>In a slice of a restored journal, the offset above which every index continues.</summary>

@@ -13,7 +13,7 @@ internal sealed class JournalRepair
 {
     private readonly long[] _lastChunks = new long[JournalLayout.Shards];
     private readonly Dictionary<(Key Index, int Slice), long> _indexedTo = [];
-    private readonly Dictionary<Key, long> _lastOffsets = [];
+    private readonly Dictionary<Key, IssuedOffsets> _issued = [];
 
     /// <summary>For each index that loses chunks, the offset before the first one.</summary>
     private readonly Dictionary<Key, long> _intactTo = [];
@@ -27,7 +27,7 @@ internal sealed class JournalRepair
         {
             if (isCounter) _lastChunks[slice] = JournalKeys.ReadCounter(row.Value);
         }
-        else if (isCounter) _lastOffsets[partitionKey] = JournalKeys.ReadCounter(row.Value);
+        else if (isCounter) _issued[partitionKey] = IssuedOffsets.Decode(row.Value);
         // The rows are sorted, so the last one has the highest number.
         else if (row.Key is [JournalKeys.ChunkOffsetArea, var source, ..])
             _indexedTo[(partitionKey, source)] = JournalKeys.NumberOf(row.Key);
@@ -77,15 +77,16 @@ internal sealed class JournalRepair
         var encoded = JournalKeys.EncodeFloor(floor, backup);
         for (var slice = 0; slice < layout.Slices; slice++)
             yield return (JournalKeys.Slice(slice), new SortedRow(JournalKeys.OffsetFloor, encoded));
-        foreach (var (index, last) in _lastOffsets)
+        foreach (var (index, issued) in _issued)
         {
-            var end = JournalKeys.EncodeCounter(_intactTo.GetValueOrDefault(index, last));
+            var end = JournalKeys.EncodeCounter(_intactTo.GetValueOrDefault(index, issued.Last));
             yield return (JournalKeys.Slice(0), new SortedRow(JournalKeys.RestoredTo(index), end));
         }
         var missing = _missing.ToLookup(one => one.Index);
-        foreach (var index in _lastOffsets.Keys.Union(missing.Select(group => group.Key)))
+        foreach (var index in _issued.Keys.Union(missing.Select(group => group.Key)))
         {
-            var offset = Math.Max(_lastOffsets.GetValueOrDefault(index), floor);
+            var issued = _issued.GetValueOrDefault(index, IssuedOffsets.None);
+            var offset = Math.Max(issued.Last, floor);
             var chunks = missing[index].GroupBy(one => (one.Slice, one.Chunk), one => one.Entry).OrderBy(chunk => chunk.Key);
             foreach (var entries in chunks)
             {
@@ -94,7 +95,7 @@ internal sealed class JournalRepair
                 yield return (index, new SortedRow(JournalKeys.Chunk(offset), chunk.Encode(offset).ToArray()));
                 yield return (index, new SortedRow(JournalKeys.ChunkOffset(slice, number), JournalKeys.EncodeCounter(offset)));
             }
-            yield return (index, new SortedRow(JournalKeys.Counter, JournalKeys.EncodeCounter(offset)));
+            yield return (index, new SortedRow(JournalKeys.Counter, (issued with { Last = offset }).Encode()));
         }
     }
 
