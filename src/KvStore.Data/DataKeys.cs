@@ -104,6 +104,9 @@ internal static class DataKeys
     /// <summary>A <see cref="PeerPositionsRecord"/>.</summary>
     public static ReadOnlySpan<byte> PeerPositions => PeerPositionsKey;
 
+    /// <summary>The authorities of a CA file that only complete chains: hashes of their keys, one in each line.</summary>
+    public static byte[] ChainOnlyAuthorities(CaFileUser user) => [NodeSpace, 0x0B, (byte)user];
+
     /// <summary>One start in the <see cref="StartHistory"/>.</summary>
     public static byte[] Start(uint number)
     {

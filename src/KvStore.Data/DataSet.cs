@@ -196,6 +196,18 @@ public sealed class DataSet : IDisposable
     internal void AcceptSettings(string settings) =>
         Store.WriteVital(new WriteBatch().Put(DataKeys.AcceptedSettings, Encoding.UTF8.GetBytes(settings))).ThrowIfRefused();
 
+    /// <summary>Returns the authorities that only completed chains in the CA file that was last in use.</summary>
+    internal string[] ChainOnlyAuthorities(CaFileUser user) =>
+        Encoding.UTF8.GetString(Store.Get(DataKeys.ChainOnlyAuthorities(user)) ?? [])
+            .Split('\n', StringSplitOptions.RemoveEmptyEntries);
+
+    /// <summary>Replaces <see cref="ChainOnlyAuthorities"/>. Durable when it returns.</summary>
+    internal void RecordChainOnlyAuthorities(CaFileUser user, IEnumerable<string> keys)
+    {
+        var lines = Encoding.UTF8.GetBytes(string.Join('\n', keys));
+        Store.WriteVital(new WriteBatch().Put(DataKeys.ChainOnlyAuthorities(user), lines)).ThrowIfRefused();
+    }
+
     public void Dispose() => Store.Dispose();
 
     /// <summary>Returns the identity of a store's data, or null if the store is empty.</summary>

@@ -151,8 +151,10 @@ internal sealed class ListenerHost(KvNode node, ListenerSettings listeners, TlsS
         // What the server reads ahead of a request that waits for memory is not charged. The default is 1 MiB.
         builder.WebHost.UseSockets(sockets => sockets.MaxReadBufferSize = 64 * 1024);
         if (tls is not null)
-            builder.Services.AddSingleton(
-                _ => new ListenerTls(tls, node.Accounts, Akka.Event.Logging.GetLogger(ActorSystem, typeof(ListenerTls))));
+        {
+            var tlsLog = Akka.Event.Logging.GetLogger(ActorSystem, typeof(ListenerTls));
+            builder.Services.AddSingleton(_ => new ListenerTls(tls, node.Accounts, node.ListenerAuthorities(tlsLog), tlsLog));
+        }
         ListenerBindings.SpareDescriptors(builder.Services, listeners, tls, node.Settings.Storage.OpenTables, Loop);
         builder.WebHost.ConfigureKestrel(kestrel =>
         {

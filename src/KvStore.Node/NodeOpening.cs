@@ -7,6 +7,7 @@ using KvStore.Core.Identity;
 using KvStore.Core.Placement;
 using KvStore.Core.Replication;
 using KvStore.Data;
+using KvStore.Node.Accounts;
 using KvStore.Node.Disk;
 using KvStore.Node.Embedding;
 using KvStore.Node.Links;
@@ -49,6 +50,7 @@ internal static class NodeOpening
             () => FormerData.Open(system, settings, startup, () => OpenData(disk, settings, startup, mayBeEmpty)));
         var data = disk.Data;
         restore?.RequireRestored(data.Identity.Cluster);
+        CheckAuthorities(system, data);
         settings = settings.Of(data.Identity.Node);
         var network = startup.Network?.Invoke(system) ?? new RemotingNetwork(system, settings.Links, settings.Shards);
         var own = network.Self;
@@ -105,6 +107,14 @@ internal static class NodeOpening
         if (SocketTransport.Of(system)?.Tls is { } tls)
             context.Accounts.Changed += () => _ = tls.Trusted.OnRevocations(context.Accounts.IsRevoked);
         return context;
+    }
+
+    private static void CheckAuthorities(ActorSystem system, DataSet data)
+    {
+        if (SocketTransport.Of(system)?.Tls is not { } tls) return;
+        var history = new AuthorityHistory(data, CaFileUser.Remoting, system.Log);
+        history.Admit(tls.Keys);
+        tls.Reloaded += history.Record;
     }
 
     /// <summary>Repeats a step until it has found space. Completes synchronously if the first attempt does.</summary>

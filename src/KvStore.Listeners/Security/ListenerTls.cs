@@ -21,13 +21,18 @@ internal sealed class ListenerTls : IDisposable
     private static readonly TimeSpan HandshakeTimeout = TimeSpan.FromSeconds(10);
 
     private readonly Authenticator _accounts;
+    private readonly AuthorityHistory _history;
     private readonly ILoggingAdapter _log;
     private readonly TrustedConnections _trusted;
     private volatile State _state;
 
-    public ListenerTls(TlsSettings settings, Authenticator accounts, ILoggingAdapter log)
+    public ListenerTls(TlsSettings settings, Authenticator accounts, AuthorityHistory history, ILoggingAdapter log)
     {
-        (_state, _accounts, _log) = (new State(settings), accounts, log);
+        _state = new State(settings);
+        _accounts = accounts;
+        _history = history;
+        _log = log;
+        history.Admit(_state.Keys);
         _trusted = new TrustedConnections(
             (peer, _) => _state.Keys.IsClient(peer),
             (certificate, reason) => log.Info("Closing the client connections of {0}: {1}", certificate.Subject, reason));
@@ -107,8 +112,9 @@ internal sealed class ListenerTls : IDisposable
         {
             var next = new State(Settings.ReadAgain());
             if (next.Keys.IsSameAs(_state.Keys)) return null;
-            if (_state.Keys.WhyNotReplacedBy(next.Keys) is { } tooWide) return tooWide;
+            if (next.Keys.WhyTooWideAfter(_state.Keys.ChainOnlyAuthorities) is { } tooWide) return tooWide;
             _state = next;
+            _history.Record(next.Keys);
             _log.Info("The listeners have reloaded their certificates. Their own is: {0}", next.Keys.Description);
             foreach (var warning in next.Settings.Warnings) _log.Warning("{0}", warning);
             _ = _trusted.OnAuthorities();

@@ -52,6 +52,10 @@ internal sealed class TlsHandshake : IDisposable
             _files.Paths, Reload, problem => log.Warning("{0} Remoting keeps its previous certificates.", problem));
     }
 
+    public event Action<TlsKeys>? Reloaded;
+
+    public TlsKeys Keys => _rules.Keys;
+
     /// <summary>A description of this system's certificate, for messages.</summary>
     public string Own => _rules.Keys.Description;
 
@@ -124,12 +128,13 @@ internal sealed class TlsHandshake : IDisposable
             if (keys.IsSameAs(_rules.Keys)) return null;
             if (!keys.TrustsItself && _rules.Keys.TrustsItself)
                 return $"The certificate {keys.Description}, is not valid now, or its authority is not among the trusted ones.";
-            if (_rules.Keys.WhyNotReplacedBy(keys) is { } tooWide) return tooWide;
+            if (keys.WhyTooWideAfter(_rules.Keys.ChainOnlyAuthorities) is { } tooWide) return tooWide;
             var next = _rules with { Keys = keys };
             var mayHostNode = !_rules.IsApplication && _rules.WhyNoNode is null;
             if (mayHostNode && next.WhyNoNode is { } unfit) return unfit;
             var isRenewed = keys.Own?.Thumbprint != _rules.Keys.Own?.Thumbprint;
             _rules = next;
+            Reloaded?.Invoke(keys);
             _log.Info("Remoting has reloaded its certificates. Its own is: {0}", keys.Description);
             _ = Trusted.OnAuthorities();
             if (isRenewed) _ = Reconnect();

@@ -53,6 +53,9 @@ internal sealed class TlsKeys
     /// <summary>Whether the certificate has the key usages of a node.</summary>
     public bool HasNodeUses => OwnChain is { } own && ListsNodeUses(own);
 
+    /// <summary>The hashed keys of the authorities that a node lists only to complete chains.</summary>
+    public IReadOnlyList<string> ChainOnlyAuthorities => HasNodeUses ? _nodeIssuers.ChainOnlyKeys : [];
+
     private PresentedChain? OwnChain => Own is null ? null : new PresentedChain(Own, Between, DateTime.Now);
 
     public static bool ListsNodeUses(PresentedChain peer) => peer.Lists(NodeUses);
@@ -66,13 +69,14 @@ internal sealed class TlsKeys
     public bool IsClient(PresentedChain peer) => _clientIssuers.AreAbove(peer, PresentedChain.ClientUse);
 
     /// <summary>
-    /// Returns why reloaded files must not replace these, or null. A root whose intermediate authority is removed from the CA
+    /// Returns why these files must not replace earlier ones, or null. A root whose intermediate authority is removed from the CA
     /// file would become an issuer, and any certificate that an organization's root has signed could then pose as a node.
     /// </summary>
-    public string? WhyNotReplacedBy(TlsKeys next)
+    /// <param name="earlier">The <see cref="ChainOnlyAuthorities"/> of the earlier files.</param>
+    public string? WhyTooWideAfter(IReadOnlyList<string> earlier)
     {
-        var promoted = HasNodeUses ? _nodeIssuers.FindPromotedIn(next._nodeIssuers) : null;
-        if (promoted is null || promoted.Subject == next.Own?.Issuer) return null;
+        var promoted = _nodeIssuers.FindAmong(earlier);
+        if (promoted is null || promoted.Subject == Own?.Issuer) return null;
         return $"The CA file lists {promoted.Subject} without an intermediate CA below it, so the cluster would trust everything "
             + "that it signs. Remove it from the file too, or list its intermediate CA.";
     }

@@ -26,6 +26,9 @@ internal sealed class TrustedIssuers
         _keys = [.. lowest.Concat(ownIssuers.Take(1)).Select(KeyOf)];
     }
 
+    /// <summary>The keys of the listed authorities that only complete chains.</summary>
+    public IReadOnlyList<string> ChainOnlyKeys => [.. _listed.Where(authority => !Includes(authority)).Select(KeyOf)];
+
     public static bool IsSelfSigned(X509Certificate2 certificate) =>
         certificate.SubjectName.RawData.AsSpan().SequenceEqual(certificate.IssuerName.RawData);
 
@@ -35,11 +38,11 @@ internal sealed class TrustedIssuers
     /// <summary>Returns whether a certificate is valid for these uses, and its chain has one of the authorities.</summary>
     public bool AreAbove(PresentedChain peer, params Oid[] uses) => peer.ValidIssuersUnder(_listed, uses).Any(Includes);
 
-    /// <summary>Returns a listed authority that only completes chains here, but signs for the cluster there; or null.</summary>
-    public X509Certificate2? FindPromotedIn(TrustedIssuers next) =>
-        _listed.FirstOrDefault(authority => !Includes(authority) && next.Includes(authority));
+    /// <summary>Returns a listed authority that signs for the cluster, and has one of these keys; or null.</summary>
+    public X509Certificate2? FindAmong(IReadOnlyList<string> keys) =>
+        _listed.FirstOrDefault(authority => Includes(authority) && keys.Contains(KeyOf(authority)));
 
-    private static string KeyOf(X509Certificate2 authority) => authority.GetPublicKeyString();
+    private static string KeyOf(X509Certificate2 authority) => Convert.ToHexString(SHA256.HashData(authority.GetPublicKey()));
 
     private bool Includes(X509Certificate2 authority) => _keys.Contains(KeyOf(authority));
 }

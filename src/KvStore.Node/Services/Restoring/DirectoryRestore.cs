@@ -130,6 +130,7 @@ internal sealed class DirectoryRestore(BackupFolder folder, PhysicalPlan plan, s
 
         // The new node's settings would count as edited.
         batch.Delete(DataKeys.AcceptedSettings);
+        foreach (var user in Enum.GetValues<CaFileUser>()) batch.Delete(DataKeys.ChainOnlyAuthorities(user));
 
         // A cut is like a power failure, even if this node was stopped at the time.
         return batch.Delete(DataKeys.CleanStop);
