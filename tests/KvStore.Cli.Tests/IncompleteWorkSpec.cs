@@ -118,6 +118,8 @@ public sealed class IncompleteWorkSpec : IAsyncLifetime
     [Theory]
     [InlineData("leaving", true, ExitCode.Failed)]
     [InlineData("leaving", false, ExitCode.Done)]
+    [InlineData("removing", true, ExitCode.Failed)]
+    [InlineData("removing", false, ExitCode.Done)]
     [InlineData("joining", false, ExitCode.Failed)]
     [InlineData("joining", true, ExitCode.Done)]
     public async Task Waiting_for_a_ring_change_fails_if_it_is_cancelled(string status, bool isMemberAfterwards, int exitCode)

@@ -113,7 +113,7 @@ internal static class RingSubcommands
     private static bool IsReversed(JsonElement member, HashSet<string> members) => member.Text("status") switch
     {
         "joining" => !members.Contains(member.Text("node_id")),
-        "leaving" => members.Contains(member.Text("node_id")),
+        "leaving" or "removing" => members.Contains(member.Text("node_id")),
         _ => false,
     };
 
