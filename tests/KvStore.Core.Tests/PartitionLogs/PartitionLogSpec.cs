@@ -35,15 +35,40 @@ public sealed class PartitionLogSpec
     }
 
     [Fact]
-    public void An_idle_log_sends_nothing_and_keeps_only_its_last_batches()
+    public void An_idle_log_sends_nothing_and_keeps_only_its_last_batch()
     {
         for (var i = 0; i < 50; i++) Add(A, 2);
-        _world.Run(2);
+        _world.Run(10);
         var before = _world.Sent;
         _world.Run(3 * 3600);
         Assert.Equal(before, _world.Sent);
         _world.AssertMembersAreEqual();
-        Assert.All(_world.Members, member => Assert.InRange(member.Disk.Batches.Count, 1, 4));
+        Assert.All(_world.Members, member => Assert.Single(member.Disk.Batches));
+    }
+
+    [Fact]
+    public void The_batches_for_a_member_that_was_down_are_deleted_once_it_has_caught_up()
+    {
+        Add(A, 2);
+        C.Crash();
+        Fill(A, 3);
+        _world.Run(60);
+        C.Start();
+        _world.Run(60);
+
+        Assert.Equal(0, C.Copies);
+        Assert.All(_world.Members, member => Assert.Single(member.Disk.Batches));
+    }
+
+    [Fact]
+    public void Members_that_restart_after_a_write_still_delete_their_old_batches()
+    {
+        Fill(A, 3);
+        foreach (var member in _world.Members) member.Crash();
+        foreach (var member in _world.Members) member.Start();
+        _world.Run(60);
+
+        Assert.All(_world.Members, member => Assert.Single(member.Disk.Batches));
     }
 
     [Fact]

@@ -250,6 +250,15 @@ internal sealed class LogMember(LogState state, LogBatch? open, LogOptions optio
         _writer.Store(state: null);
     }
 
+    /// <summary>Deletes the batches up to a position, but never the last applied one.</summary>
+    public void TrimTo(LogPosition keepAfter)
+    {
+        var trimmed = Trim(keepAfter);
+        if (trimmed == State.Trimmed) return;
+        State = State with { Trimmed = trimmed };
+        Store();
+    }
+
     /// <summary>Stores the batches that have been applied in memory only.</summary>
     public void Flush()
     {

@@ -23,6 +23,9 @@ internal sealed record LogOptions
     /// <summary>How long a member catches up before it relays its calls, or turns to the other members.</summary>
     public TimeSpan RelayAfter { get; init; } = TimeSpan.FromMilliseconds(200);
 
+    /// <summary>How long a log is idle before its members delete their old batches without waiting for a write.</summary>
+    public TimeSpan TrimAfter { get; init; } = TimeSpan.FromSeconds(5);
+
     /// <summary>The shortest time between two sweeps that finish their work.</summary>
     public TimeSpan SweepInterval { get; init; } = TimeSpan.FromMinutes(1);
 

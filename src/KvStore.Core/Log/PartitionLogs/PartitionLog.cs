@@ -13,8 +13,8 @@ namespace KvStore.Core.PartitionLogs;
 /// and when the ring changes.
 /// <para>Owned by an actor; not thread-safe. The driver closes the log when it <see cref="IsObsolete"/>, and delivers a message
 /// only when this node's ring has reached the sender's <see cref="LogView.Epoch"/>.</para>
-/// <para>Invariant: an idle log whose members are up to date sends nothing until its next sweep. <c>PartitionLogSpec</c> checks
-/// this.</para>
+/// <para>Invariant: an idle log whose members are up to date and have deleted their old batches sends nothing until its next
+/// sweep. <c>PartitionLogSpec</c> checks this.</para>
 /// </summary>
 internal sealed class PartitionLog
 {
@@ -24,6 +24,7 @@ internal sealed class PartitionLog
     private readonly ImageCopy _image;
     private readonly CatchUp _catchUp;
     private readonly PeerProgress _peers;
+    private readonly IdleTrim _trim;
     private readonly LogFollower _follower;
     private readonly LogLeader _leader;
     private readonly LogDuties _duties;
@@ -56,6 +57,7 @@ internal sealed class PartitionLog
         _image = new ImageCopy(_member, _standings, options, _output);
         _catchUp = new CatchUp(_member, _image, fetches, options, _output);
         _peers = new PeerProgress(_member, options, _output);
+        _trim = new IdleTrim(_member, _peers, options, _output);
         _vote = new VoteRecovery(_member, _standings, _output);
         _follower = new LogFollower(_member, _catchUp, _peers, _standings, options, _output);
         _outbox = new OutboxRelay(_member, options, _output);
@@ -522,6 +524,7 @@ internal sealed class PartitionLog
         while (_output.ToSelf.Count > 0 || _output.OwnReplies.Count > 0);
         while (_output.ToRead.TryDequeue(out var call)) _reads.Start(call, view);
         _held.Advance(view.Now);
+        _trim.Advance(isIntact: HealthInMemory == LogHealth.Intact && TakesPart, view);
         _peers.Advance(view);
         _verification.Advance(HealthInMemory, view);
         if (view.Now >= _member.StoreAt) _member.Flush();
@@ -529,7 +532,7 @@ internal sealed class PartitionLog
         NextTick = Times.Earliest(
             _leader.NextTick, _catchUp.NextTick, _peers.NextTick, _standings.NextTick, _member.StoreAt, _held.NextTick,
             TakesPart ? _duties.NextTick : null, TakesPart ? _outbox.NextTick : null, relayAt > view.Now ? relayAt : null,
-            _image.NextTick);
+            _image.NextTick, _trim.NextTick);
     }
 
     private void Heal(in LogView view)

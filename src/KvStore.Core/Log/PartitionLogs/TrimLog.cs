@@ -3,8 +3,8 @@ using KvStore.Core.Binary;
 namespace KvStore.Core.PartitionLogs;
 
 /// <summary>
-/// Causes an empty batch if the leader still stores the batch of a slot. An idle log keeps its last batches, and with them the
-/// keys and values of deleted rows.
+/// Causes an empty batch if the leader still stores the batch of a slot. An idle log keeps its last batch, and with it the
+/// keys of deleted rows.
 /// </summary>
 /// <param name="Through">The slot; 0 only to ask.</param>
 internal sealed record TrimLog(ulong Through) : RowRequest
