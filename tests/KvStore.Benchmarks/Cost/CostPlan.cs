@@ -11,8 +11,8 @@ internal sealed class CostPlan(Options options)
         ["pipelined"] = Workload.Pipelined,
         ["concurrent"] = Workload.Concurrent,
         ["sequential"] = Workload.Sequential,
-        ["get"] = Workload.Pipelined with { ReadPercent = 100 },
-        ["set"] = Workload.Pipelined.Only(CommandTemplate.Set),
+        ["get"] = Workload.Concurrent with { ReadPercent = 100 },
+        ["set"] = Workload.Concurrent.Only(CommandTemplate.Set),
         ["hset"] = Workload.Concurrent.Only(CommandTemplate.OtherWrites.Single(write => write.Name == "HSET")),
         ["strong"] = Workload.Concurrent with { Bucket = StrongKeysBucket.Name },
     };
@@ -20,7 +20,7 @@ internal sealed class CostPlan(Options options)
     public static readonly Options.Option[] Known =
     [
         new("app", "DIR", "", $"the built programs to measure, or {LastRelease.Name}. Empty: artifacts/app of this checkout"),
-        new("loads", "LIST", "pipelined", $"some of {string.Join(", ", Named.Keys)}"),
+        new("loads", "LIST", "concurrent", $"some of {string.Join(", ", Named.Keys)}"),
         new("quick", null, "off", "run without Valgrind, and show CPU time instead of instructions"),
         new("keys", "N", "100000", "uniformly distributed keys, which are written before the measurement"),
         new("operations", "N", "60000", "measured operations of a pipelined load, times 7 with --quick. Other loads send fewer"),

@@ -8,6 +8,9 @@ internal sealed record CostReport(Workload Load, int Operations, Usage Usage)
     /// <summary>All rounds together; null without Valgrind.</summary>
     public Profile? Instructions { get; init; }
 
+    /// <summary>All rounds at each node; empty without Valgrind.</summary>
+    public IReadOnlyList<Profile> Nodes { get; init; } = [];
+
     public IReadOnlyList<Profile> Rounds { get; init; } = [];
 
     /// <summary>A pause after the last round; null without Valgrind.</summary>
@@ -25,6 +28,7 @@ internal sealed record CostReport(Workload Load, int Operations, Usage Usage)
         var (seconds, bytes) = (Cost(Usage.CpuSeconds), Cost(Usage.AllocatedBytes));
         Row(InstructionCounts.Background, seconds - Cost(Usage.StageSeconds), bytes - Cost(Usage.StageBytes));
         Row(null, seconds, bytes);
+        PrintBusiestNode();
         Console.WriteLine(
             $"\nStorage: {Cost(Usage.MemoryReads):F3} reads from memory, {Cost(Usage.DiskReads):F3} from disk, "
             + $"{Cost(Usage.Syncs):F3} syncs. In the whole run: {Usage.Total(Usage.Collections):N0} garbage collections, "
@@ -37,6 +41,15 @@ internal sealed record CostReport(Workload Load, int Operations, Usage Usage)
             + $"{all.Metering / Operations:N0} of the stage meter, {all.Compiling / Operations:N0} of the JIT compiler.");
         PrintFunctions(all, null, functions);
         foreach (var stage in Stages.Append(InstructionCounts.Background)) PrintFunctions(all, stage, functions);
+    }
+
+    /// <summary>Where each node has its own machine, the busiest one sets the rate, whatever the sum is.</summary>
+    private void PrintBusiestNode()
+    {
+        var cost = Instructions is null
+            ? $"{1e6 * Usage.BusiestCpuSeconds / Operations:N1}"
+            : $"{Nodes.Max(node => node.Total()) / Operations:N0}";
+        Report.Row("busiest node", cost, "", "", "");
     }
 
     private string ByRound(Func<Profile, double> instructions) =>

@@ -88,6 +88,7 @@ internal sealed partial class MeteredCluster : IDisposable
         return report with
         {
             Instructions = Between(0, Rounds),
+            Nodes = [.. Enumerable.Range(0, Nodes).Select(node => new Profile(AtNode(node, 0, Rounds), Seconds(0, Rounds)))],
             Rounds = [.. Enumerable.Range(0, Rounds).Select(round => Between(round, round + 1))],
             Idle = Between(Rounds, Rounds + 1),
         };
@@ -105,9 +106,13 @@ internal sealed partial class MeteredCluster : IDisposable
             moments.Add(Now());
         }
 
-        Profile Between(int first, int last) => new(
-            code.SelectMany((map, node) => moments[last].Counts[node].Since(moments[first].Counts[node], map)),
-            (moments[last].Time - moments[first].Time).TotalSeconds);
+        Profile Between(int first, int last) =>
+            new(Enumerable.Range(0, Nodes).SelectMany(node => AtNode(node, first, last)), Seconds(first, last));
+
+        IEnumerable<Profile.Entry> AtNode(int node, int first, int last) =>
+            moments[last].Counts[node].Since(moments[first].Counts[node], code[node]);
+
+        double Seconds(int first, int last) => (moments[last].Time - moments[first].Time).TotalSeconds;
     }
 
     public void Dispose() => _cluster.Dispose();

@@ -39,6 +39,9 @@ internal sealed partial class Usage
     public double Total(string name, string? stage = null) =>
         _growth.Where(counter => counter.Name == name && (stage is null || counter.Stage == stage)).Sum(counter => counter.Value);
 
+    /// <summary>The CPU time of the server process that has used the most.</summary>
+    public double BusiestCpuSeconds => _growth.Where(counter => counter.Name == CpuSeconds).Max(counter => counter.Value);
+
     private static IEnumerable<Counter> Scrape(RealNode node)
     {
         var all = node.Metrics(
