@@ -71,6 +71,9 @@ internal sealed class KeyValueGateway(
     /// <summary>Returns the actor that pauses the writes at a member, or null if that is unreachable.</summary>
     public Func<NodeId, IActorRef?> PausesOf { get; init; } = static _ => null;
 
+    /// <summary>Returns the stamp of this node's copy of a key with so many replicas, or null if that takes a request.</summary>
+    public Func<BucketKey, int, ulong?> CachedStampOf { get; init; } = static (_, _) => null;
+
     /// <summary>Whether this node's disk has only its reserve left.</summary>
     public Func<bool> IsDiskFull { get; init; } = static () => false;
 

@@ -5,6 +5,7 @@ using KvStore.Core.Placement;
 using KvStore.Listeners.Runtime;
 using KvStore.Node;
 using KvStore.Node.Clocks;
+using KvStore.Node.Disk;
 using KvStore.Node.Latches;
 using KvStore.Transport.Loop;
 
@@ -50,6 +51,8 @@ internal sealed class KeySpaces(KeyValueGateway gateway, BucketChanges changes, 
         new KeyValueGateway(node.Coordinators.Address, node.Settings, queue, runtime)
         {
             Clock = NodeClock.Get(node.Disk.ActorSystem),
+            CachedStampOf = (key, copies) =>
+                CachedStamps.Of(node.Disk, node.Settings.Id, key, node.Ring.PreferenceList(key, copies)),
             IsDiskFull = () => node.Disk.IsFull,
             LeaderGate = node.LeaderGate,
             FirstReplyLimit = () => node.RequestMemory.FirstReplyBytes,

@@ -41,17 +41,18 @@ internal sealed class SnapshotRead(
     /// <param name="isUse">Whether it counts as a use of the keys.</param>
     public async Task<Reply[]?> Run(KeyCommand command, bool isUse)
     {
-        var majority = quorum.ReadingMajority.Strict;
         var at = gateway.CurrentContext();
 
         // The first round only measures the replies, so that a command with too many bytes is refused early.
-        if (await ReadAll(quorum.ReadingOne, isUse: false, keepsValues: false, Measure) is not { } before) return null;
+        var first = new Round(quorum.ReadingOne) { OnState = Measure, UsesOwnCopies = true };
+        if (await ReadAll(first) is not { } before) return null;
         _bytes = 0;
         at = gateway.CurrentContext();
         var replies = new Reply[keys.Length];
-        if (await ReadAll(majority, isUse, keepsValues: true, Keep) is not { } read) return null;
+        var majority = quorum.ReadingMajority.Strict;
+        if (await ReadAll(new Round(majority) { OnState = Keep, IsUse = isUse, KeepsValues = true }) is not { } read) return null;
         if (SnapshotRule.Holds(before, read)) return replies;
-        if (await ReadAll(majority, isUse: false, keepsValues: false, onState: null) is not { } after) return null;
+        if (await ReadAll(new Round(majority)) is not { } after) return null;
         return SnapshotRule.Holds(before, read, after) ? replies : null;
 
         void Measure(int index, SiblingSet state) => Count(space.Preview(command, state, at));
@@ -74,50 +75,77 @@ internal sealed class SnapshotRead(
     }
 
     /// <summary>Returns the stamp of each key, or null after a problem.</summary>
-    private async ValueTask<ulong[]?> ReadAll(Quorum readers, bool isUse, bool keepsValues, Action<int, SiblingSet>? onState)
+    private async ValueTask<ulong[]?> ReadAll(Round round)
     {
         var stamps = new ulong[keys.Length];
         for (var from = 0; from < keys.Length; from += MaxWindow)
         {
             var count = Math.Min(MaxWindow, keys.Length - from);
-            var window = new Window(this, stamps, onState, count) { KeepsValues = keepsValues };
-            for (var i = from; i < from + count; i++)
-                gateway.Send(gateway.Get(keys[i], readers, isInspection: !isUse), new Read(window, i), request.Cancelled);
+            var window = new Window(this, stamps, round, count);
+            for (var i = from; i < from + count; i++) Start(i, round, window);
             await window.Task.WaitAsync(request.Cancelled);
-            var held = keepsValues ? _bytes + ((long)PartBytes * (from + count)) : 0;
+            var held = round.KeepsValues ? _bytes + ((long)PartBytes * (from + count)) : 0;
             if (Problem is null && request.Memory is { } memory && !await memory.Hold(held)) Problem = ReplyMemory.Busy;
             if (Problem is not null) return null;
         }
         return stamps;
     }
 
+    private void Start(int index, Round round, Window window)
+    {
+        var key = keys[index];
+        if (round.UsesOwnCopies && gateway.CachedStampOf(key, quorum.N) is { } stamp) window.OnStamp(index, stamp);
+        else gateway.Send(gateway.Get(key, round.Readers, !round.IsUse), new Read(window, index), request.Cancelled);
+    }
+
+    /// <summary>One read of every key.</summary>
+    private sealed record Round(Quorum Readers)
+    {
+        public Action<int, SiblingSet>? OnState { get; init; }
+
+        public bool IsUse { get; init; }
+
+        public bool KeepsValues { get; init; }
+
+        /// <summary>Whether a small copy in this node's memory replaces a request. It does not reach the callback.</summary>
+        public bool UsesOwnCopies { get; init; }
+    }
+
     /// <summary>Completes when all its reads have ended. Thread-safe.</summary>
-    private sealed class Window(SnapshotRead owner, ulong[] stamps, Action<int, SiblingSet>? onState, int count)
+    private sealed class Window(SnapshotRead owner, ulong[] stamps, Round round, int count)
         : TaskCompletionSource, IThreadPoolWorkItem
     {
         private int _open = count;
 
         public ReplyMemory? Memory { get; } = ReplyMemory.Current;
 
-        public bool KeepsValues { get; init; }
+        public bool KeepsValues => round.KeepsValues;
 
         public void OnReply(int index, IWireMessage? reply)
         {
             if (reply is ClientProtocol.GetDone { Result: GetResult.Done } done)
             {
-                stamps[index] = ObjectView.StampOf(done.State);
-                onState?.Invoke(index, done.State);
+                round.OnState?.Invoke(index, done.State);
+                OnStamp(index, ObjectView.StampOf(done.State));
+                return;
             }
-            else
-            {
-                owner.Problem ??= Problems.OfRead(reply);
-            }
+            owner.Problem ??= Problems.OfRead(reply);
+            OnReadEnded();
+        }
 
-            // The replies to other requests must not wait for the next round.
-            if (Interlocked.Decrement(ref _open) == 0) owner.Queue.Post(this);
+        public void OnStamp(int index, ulong stamp)
+        {
+            stamps[index] = stamp;
+            OnReadEnded();
         }
 
         public void Execute() => TrySetResult();
+
+        private void OnReadEnded()
+        {
+            // The replies to other requests must not wait for the next round.
+            if (Interlocked.Decrement(ref _open) == 0) owner.Queue.Post(this);
+        }
     }
 
     private sealed class Read(Window window, int index) : PortRequest
