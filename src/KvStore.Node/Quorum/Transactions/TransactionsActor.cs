@@ -101,12 +101,23 @@ internal sealed class TransactionsActor : ReceiveActor
 
     private static void Count(string outcome) => Outcomes.Add(1, new KeyValuePair<string, object?>("outcome", outcome));
 
-    private void Reply(IActorRef client, TransactionOutcome outcome, TransactionCoordinator? open = null)
+    private void Reply(IActorRef client, Run run, TransactionOutcome outcome, TransactionCoordinator? open = null)
     {
         var failure = outcome is TransactionOutcome.Unknown ? "unknown" : "aborted";
         if (open is null) Count(outcome is TransactionOutcome.Done ? "committed" : failure);
         var handover = open is null ? null : new Handover<TransactionCoordinator>(open);
-        client.Tell(new Ended(outcome) { Open = handover, Refusal = outcome == Unavailable ? CutOff : null });
+        client.Tell(new Ended(outcome) { Open = handover, Refusal = RefusalOf(run, outcome) });
+    }
+
+    /// <summary>A replica with a full disk refuses a part as if it were busy, which would blame the network.</summary>
+    private string? RefusalOf(Run run, TransactionOutcome outcome)
+    {
+        if (outcome == Unavailable && CutOff is { } cutOff) return cutOff;
+        var lacksReplicas =
+            outcome is TransactionOutcome.NotDone { Reason: CommandFailure.TooFewPrimaries or CommandFailure.Unreachable };
+        if (!lacksReplicas) return null;
+        return (run.Call?.Parts ?? run.Parts).Select(part => ExplainedRefusal.FullDiskAt(_context, part.Key))
+            .FirstOrDefault(reason => reason is not null);
     }
 
     private void OnAvailabilityChanged()
@@ -118,7 +129,7 @@ internal sealed class TransactionsActor : ReceiveActor
     {
         if (run.Open is { } open) Serve(open.Take(), run, run.Call!, client, Now + run.Timeout);
         else if (_open >= _limit) client.Tell(new Ended(Outcome: null));
-        else if (SiteIsolation.IsLasting(_context)) Reply(client, Unavailable);
+        else if (SiteIsolation.IsLasting(_context)) Reply(client, run, Unavailable);
         else Begin(run, run.Call ?? new TransactionCall(run.Parts, [], CallEnding.Commit), client, Now + run.Timeout);
     }
 
@@ -129,7 +140,7 @@ internal sealed class TransactionsActor : ReceiveActor
         if (first > last) (first, last) = (last, first);
         if (ring.Buckets.Find(first) is not { } bucket || ring.Buckets.Find(last) is not { } second)
         {
-            Reply(client, new TransactionOutcome.NotDone(CommandFailure.StaleRing));
+            Reply(client, run, new TransactionOutcome.NotDone(CommandFailure.StaleRing));
             return;
         }
 
@@ -174,10 +185,10 @@ internal sealed class TransactionsActor : ReceiveActor
 
             // The bucket's placement has changed since the parts were divided, so they conflict with each other. Every restart
             // would end at once in the same way, until the stack overflowed.
-            if (mayRestart && !hasSentSteps) Reply(client, new TransactionOutcome.NotDone(CommandFailure.StaleRing));
+            if (mayRestart && !hasSentSteps) Reply(client, run, new TransactionOutcome.NotDone(CommandFailure.StaleRing));
             else if (mayRestart && Now + RestartAfter < deadline)
                 Begin(run, call with { Delay = RestartAfter }, client, deadline);
-            else Reply(client, outcome, transaction.IsOpen ? transaction : null);
+            else Reply(client, run, outcome, transaction.IsOpen ? transaction : null);
         }, run);
         hasSentSteps = true;
     }
@@ -292,7 +303,7 @@ internal sealed class TransactionsActor : ReceiveActor
         /// <summary>The transaction, if another call may follow.</summary>
         public Handover<TransactionCoordinator>? Open { get; init; }
 
-        /// <summary>The error for the client if a majority is missing or this site is cut off; otherwise null.</summary>
+        /// <summary>The error for the client if a majority is missing or full, or this site is cut off; otherwise null.</summary>
         public string? Refusal { get; init; }
     }
 

@@ -27,6 +27,26 @@ internal sealed class ExplainedRefusal(IActorRef client, RequestId id, string re
         return reason is null ? client : new ReplyAddress(new ExplainedRefusal(client, request.Request, reason));
     }
 
+    /// <summary>Returns the reason if too few primaries of a key have disk space for a write; otherwise null.</summary>
+    public static string? FullDiskAt(RequestContext context, BucketKey key)
+    {
+        var slow = context.Peers.Health.Slow;
+        if (slow.IsEmpty || context.Ring.Buckets.Find(key.Bucket) is not { } bucket) return null;
+        var quorum = bucket.IsStrong ? Quorum.OfMajorities(context.Ring.CopiesOf(bucket)) : bucket.Quorum;
+        var primaries = context.Ring.PreferenceList(key, quorum.N).Primaries;
+        var full = NodeId.None;
+        var writable = 0;
+        foreach (var primary in primaries)
+        {
+            if (!context.IsRoutable(primary)) continue;
+            if (slow.GetValueOrDefault(primary) == SlowReason.DiskFull) full = primary;
+            else writable++;
+        }
+        if (full.IsNone || writable >= Math.Min(quorum.W, primaries.Length)) return null;
+        return $"{DiskIsFull} on node {full}, and too few replicas can store the write. Nothing was changed. "
+            + "Free disk space, or delete keys.";
+    }
+
     public void OnReply(object reply)
     {
         var lacksReplicas =
@@ -34,25 +54,8 @@ internal sealed class ExplainedRefusal(IActorRef client, RequestId id, string re
         client.Tell(lacksReplicas ? ClientProtocol.BadRequest.Temporary(id, reason) : reply, ActorRefs.NoSender);
     }
 
-    private static string? FullDisk(RequestContext context, ClientProtocol.ILeaderRequest request)
-    {
-        if (context.Peers.Health.Slow is not { IsEmpty: false } slow
-            || context.Ring.Buckets.Find(request.Key.Bucket) is not { } bucket)
-            return null;
-        var quorum = bucket.IsStrong ? Quorum.OfMajorities(context.Ring.CopiesOf(bucket)) : bucket.Quorum;
-        var preferenceList = context.Ring.PreferenceList(request.Key, quorum.N);
-        var (full, writable) = (NodeId.None, 0);
-        foreach (var primary in preferenceList.Primaries)
-        {
-            if (!context.IsRoutable(primary)) continue;
-            if (slow.GetValueOrDefault(primary) == SlowReason.DiskFull) full = primary;
-            else writable++;
-        }
-        return full.IsNone || writable >= Math.Min(quorum.W, preferenceList.Primaries.Length) || NeedsNoSpace(request)
-            ? null
-            : $"{DiskIsFull} on node {full}, and too few replicas can store the write. Nothing was changed. "
-                + "Free disk space, or delete keys.";
-    }
+    private static string? FullDisk(RequestContext context, ClientProtocol.ILeaderRequest request) =>
+        FullDiskAt(context, request.Key) is { } reason && !NeedsNoSpace(request) ? reason : null;
 
     private static bool NeedsNoSpace(ClientProtocol.ILeaderRequest request) =>
         request is ClientProtocol.Put { Value: null } or ClientProtocol.StrongKeyRequest { Command: StrongOperation.Get }
