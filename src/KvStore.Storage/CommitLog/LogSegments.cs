@@ -259,8 +259,10 @@ internal sealed class LogSegments : IDisposable
         IWritableFile file = _context.Files.Create(path);
         try
         {
-            TryAllocate(file);
+            bool isAllocated = TryAllocate(file);
             var segment = new SegmentWriter(file, number);
+            if (isAllocated && _context.Options.Durability == Durability.Group)
+                segment.WriteZerosAhead(SegmentBytes);
             _context.Files.SyncDirectory(_context.Directory);
             return segment;
         }
@@ -275,18 +277,20 @@ internal sealed class LogSegments : IDisposable
     /// <summary>
     /// Preallocates the segment if possible. Otherwise it grows on demand, and each write detects a full disk itself.
     /// </summary>
-    private void TryAllocate(IWritableFile file)
+    private bool TryAllocate(IWritableFile file)
     {
         // An empty segment must not take the space of the flush that frees the previous one.
         if (_space.UnclaimedBytes < SegmentBytes + _context.Options.MemtableBytes)
-            return;
+            return false;
         try
         {
             file.Allocate(SegmentBytes);
+            return true;
         }
         catch (DiskFullException)
         {
             file.SetLength(0);
+            return false;
         }
     }
 

@@ -18,9 +18,18 @@ namespace KvStore.Storage.CommitLog;
 internal sealed class SegmentWriter : IDisposable
 {
     private const int KeptBuffer = 1 << 20;
+
+    /// <summary>Zeros would double the bytes of larger records, whose syncs gain little from them.</summary>
+    private const int MaxSmallRecord = 16 << 10;
+
+    private static readonly byte[] Zeros = new byte[128 << 10];
+
     private readonly IWritableFile _file;
     private byte[] _buffer = new byte[4096];
     private long _durable;
+
+    /// <summary>The bounds of the allocated space that has never been written. It is empty unless zeros are wanted.</summary>
+    private long _unwrittenFrom, _unwrittenTo;
 
     /// <summary>The sequence number after the last batch; null before the first.</summary>
     private SequenceNumber? _next;
@@ -54,6 +63,12 @@ internal sealed class SegmentWriter : IDisposable
 
     /// <summary>Notes that all earlier segments are durable. Later records show it by a nonzero "durable" field.</summary>
     internal void EarlierAreDurable() => Volatile.Write(ref _durable, Math.Max(1, Volatile.Read(ref _durable)));
+
+    /// <summary>
+    /// Keeps a few zeroed blocks ahead of the records, in a new file with this much allocated space. A file system records the
+    /// first write to an allocated block in its metadata, which about doubles the time of that sync.
+    /// </summary>
+    internal void WriteZerosAhead(long allocatedBytes) => _unwrittenTo = allocatedBytes;
 
     /// <summary>Appends a batch of one operation, encoded in place.</summary>
     internal void AppendOne(SequenceNumber sequence, ValueKind kind, ReadOnlySpan<byte> key, ReadOnlySpan<byte> value)
@@ -107,6 +122,7 @@ internal sealed class SegmentWriter : IDisposable
     internal void ZeroTail(long length)
     {
         _file.SetLength(End);
+        _unwrittenTo = 0;
         try
         {
             _file.Allocate(length);
@@ -138,14 +154,26 @@ internal sealed class SegmentWriter : IDisposable
         CommitLogFormat.Seal(record, Number, End, (uint)Volatile.Read(ref _durable));
         try
         {
+            if (record.Length <= MaxSmallRecord)
+                ZeroAfter(End + record.Length);
             _file.WriteAt(End, record);
         }
         catch (DiskFullException)
         {
+            _unwrittenTo = 0;
             _file.SetLength(End);
             throw;
         }
 
         End += record.Length;
+    }
+
+    private void ZeroAfter(long offset)
+    {
+        if (offset <= _unwrittenFrom || offset >= _unwrittenTo)
+            return;
+        int length = (int)Math.Min(Zeros.Length, _unwrittenTo - offset);
+        _file.WriteAt(offset, Zeros.AsSpan(0, length));
+        _unwrittenFrom = offset + length;
     }
 }

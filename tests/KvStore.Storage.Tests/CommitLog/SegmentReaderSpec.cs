@@ -102,6 +102,32 @@ public class SegmentReaderSpec
         Assert.Equal((1, SegmentEnd.Torn), Read(segment));
     }
 
+    [Theory]
+    [InlineData(300_000)]
+    [InlineData(2_000_000)]
+    public void Zeros_ahead_of_the_records_overwrite_none_and_stay_within_the_allocated_space(int allocatedBytes)
+    {
+        const int records = 200;
+        long end = 0;
+        byte[] segment = Write(writer =>
+        {
+            writer.WriteZerosAhead(allocatedBytes);
+            for (ulong i = 1; i <= records; i++)
+            {
+                byte[] value = Encoding.ASCII.GetBytes(new string('v', i % 50 == 7 ? 150_000 : 1000));
+                writer.AppendOne(new SequenceNumber(i), ValueKind.Put, "key"u8, value);
+            }
+
+            end = writer.End;
+        });
+
+        Assert.Equal((records, SegmentEnd.Clean), Read(segment));
+        if (end > allocatedBytes)
+            Assert.Equal(end, segment.Length);
+        else
+            Assert.InRange(segment.Length, end + 1, allocatedBytes);
+    }
+
     [Fact]
     public void Records_left_in_a_recycled_segment_are_not_read_as_current()
     {
