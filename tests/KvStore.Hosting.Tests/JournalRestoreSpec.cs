@@ -111,6 +111,26 @@ public sealed class JournalRestoreSpec : IAsyncLifetime
     }
 
     [Fact]
+    public async Task A_projection_of_the_journal_that_a_restore_has_replaced_is_refused()
+    {
+        await Group.Start();
+        await Host.AskDiary("saved");
+        await Host.AskDiary("saved too");
+        await Kv("backup saved", 0, "");
+        await StartAfresh("discarded");
+        var projection = Counter("count");
+        await CatchUp(projection);
+        await StartAfresh(Diary.Read);
+        await Kv($"{Selected} --replace", 0, "in place of an unused one");
+        await Reopen();
+
+        Assert.Matches("another journal", (await Assert.ThrowsAsync<KvException>(() => CatchUp(projection))).Message);
+        await projection.RebuildAsync();
+        Assert.Null(await CatchUp(projection));
+        Assert.Equal(2, await projection.GetAsync<int>("events"));
+    }
+
+    [Fact]
     public async Task Only_a_projection_that_is_ahead_of_the_restored_journal_has_a_problem()
     {
         await Group.Start();

@@ -108,8 +108,9 @@ internal sealed class SavedJournal(BucketName source, BucketName bucket)
         await Reserve(target, layout with { Restoring = restoring }, cancelled);
         var kept = rows.Where(one => _repair.Keep(one.PartitionKey, one.Row, layout))
             .Select(one => (one.PartitionKey, new SortedRow(one.Row.Key, one.Row.Value.ToArray())));
+        var indexes = _repair.IndexRows(layout, restoring.Since, IdOf(backup, OriginIn(backup)));
         var (sent, written) = (new Queue<Task>(), 0L);
-        foreach (var batch in Batches(kept.Concat(_repair.IndexRows(layout, restoring.Since, IdOf(backup, OriginIn(backup))))))
+        foreach (var batch in Batches(kept.Concat(indexes).Append((JournalKeys.Slice(0), OriginRow(backup)))))
         {
             if (sent.Count == InFlight) await sent.Dequeue();
             sent.Enqueue(target.Write(batch, cancelled));
@@ -131,6 +132,13 @@ internal sealed class SavedJournal(BucketName source, BucketName bucket)
     /// <summary>Release 0.4.0 named only the backup. If that has a bucket of this name, it stands for that one.</summary>
     private string[] KnownOriginsIn(BackupManifest backup) =>
         backup.Ring.Buckets.Find(bucket) is { IsStrong: true } ? [OriginIn(backup)] : [OriginIn(backup), backup.Name];
+
+    /// <summary>A projection compares it with its own journal, because equal offsets mean nothing in another one.</summary>
+    private SortedRow OriginRow(BackupManifest backup)
+    {
+        var epoch = backup.Ring.Buckets.Find(source)?.CreatedAt ?? RingEpoch.None;
+        return new SortedRow(JournalKeys.RestoredFrom, JournalKeys.EncodeOrigin($"{backup.Ring.Cluster}", $"{epoch}"));
+    }
 
     private static string IdOf(BackupManifest backup, string origin) => $"{backup.Ring.Cluster}/{origin}";
 

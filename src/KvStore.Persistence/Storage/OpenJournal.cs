@@ -104,7 +104,11 @@ internal sealed class OpenJournal
         // A logical restore makes new offsets begin above the floor. An import sets a floor too, but has events below it.
         var floor = JournalKeys.ReadCounter(await Get(Slice(0), JournalKeys.OffsetFloor));
         var isRestored = floor > ImportedIndexRow.EndOf(Layout.ImportedTo);
-        return isRestored && offset <= floor;
+        if (!isRestored || offset > floor) return false;
+
+        // A restore by 0.5.0 has not recorded its source. A projection reports a defect instead.
+        var source = await Get(Slice(0), JournalKeys.RestoredFrom);
+        return source.IsEmpty || source.Span.SequenceEqual(JournalKeys.EncodeOrigin(origin.Cluster, origin.Epoch));
     }
 
     /// <summary>Deletes the events up to a sequence number, oldest first.</summary>

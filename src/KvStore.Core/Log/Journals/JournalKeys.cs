@@ -31,6 +31,9 @@ internal static class JournalKeys
     /// <summary>In a slice of a restored journal, the offset above which every index continues.</summary>
     public static readonly byte[] OffsetFloor = [(byte)'f'];
 
+    /// <summary>In slice 0 of a restored journal, the <see cref="EncodeOrigin"/> of the journal in the backup.</summary>
+    public static readonly byte[] RestoredFrom = [RestoredToArea];
+
     public static ReadOnlySpan<byte> TagPrefix => "tag/"u8;
 
     private static ReadOnlySpan<byte> SlicePrefix => "slice/"u8;
@@ -102,6 +105,9 @@ internal static class JournalKeys
 
     /// <summary>The name of the restored backup precedes the offset, where <see cref="ReadCounter"/> ignores it.</summary>
     public static byte[] EncodeFloor(long offset, string backup) => [.. Encoding.UTF8.GetBytes(backup), .. EncodeCounter(offset)];
+
+    /// <summary>Names a journal by its cluster, and the epoch in which its bucket was created or last emptied.</summary>
+    public static byte[] EncodeOrigin(string cluster, string epoch) => Encoding.UTF8.GetBytes($"{cluster}/{epoch}");
 
     public static string BackupOf(ReadOnlySpan<byte> floor) =>
         floor.Length > sizeof(long) ? Encoding.UTF8.GetString(floor[..^sizeof(long)]) : "";
