@@ -81,9 +81,13 @@ internal sealed class SnapshotRead(
         for (var from = 0; from < keys.Length; from += MaxWindow)
         {
             var count = Math.Min(MaxWindow, keys.Length - from);
+            var isLast = from + count == keys.Length;
             var window = new Window(this, stamps, round, count);
             for (var i = from; i < from + count; i++) Start(i, round, window);
-            await window.Task.WaitAsync(request.Cancelled);
+
+            // A long round yields after each window, even if it has needed no request, so that other connections run.
+            var hasEnded = window.EndStart(mustYield: !isLast);
+            if (!hasEnded) await window.Task.WaitAsync(request.Cancelled);
             var held = round.KeepsValues ? _bytes + ((long)PartBytes * (from + count)) : 0;
             if (Problem is null && request.Memory is { } memory && !await memory.Hold(held)) Problem = ReplyMemory.Busy;
             if (Problem is not null) return null;
@@ -115,7 +119,8 @@ internal sealed class SnapshotRead(
     private sealed class Window(SnapshotRead owner, ulong[] stamps, Round round, int count)
         : TaskCompletionSource, IThreadPoolWorkItem
     {
-        private int _open = count;
+        /// <summary>The reads, and one for <see cref="EndStart"/>.</summary>
+        private int _open = count + 1;
 
         public ReplyMemory? Memory { get; } = ReplyMemory.Current;
 
@@ -137,6 +142,14 @@ internal sealed class SnapshotRead(
         {
             stamps[index] = stamp;
             OnReadEnded();
+        }
+
+        /// <summary>Is called after all reads have started. Returns true if the task need not be awaited.</summary>
+        public bool EndStart(bool mustYield)
+        {
+            if (!mustYield) return Interlocked.Decrement(ref _open) == 0;
+            OnReadEnded();
+            return false;
         }
 
         public void Execute() => TrySetResult();
