@@ -579,6 +579,20 @@ public sealed class LsmStore : IDisposable
         }
     }
 
+    /// <inheritdoc cref="Memory.MemTable.Prefetch"/>
+    internal void PrefetchFromMemtable(ReadOnlySpan<ulong> hashes)
+    {
+        ReadView view = _views.Take();
+        try
+        {
+            view.Active.Prefetch(hashes);
+        }
+        finally
+        {
+            view.Release();
+        }
+    }
+
     private LookupState Look<TSink>(ReadOnlySpan<byte> key, StoreSnapshot? snapshot, bool cachedOnly, ref TSink sink)
         where TSink : struct, IValueSink, allows ref struct
     {

@@ -132,6 +132,15 @@ internal sealed unsafe class MemTable
         return LookupState.Found;
     }
 
+    /// <summary>Prefetches the newest entries of the keys with these hashes, so that their cache misses overlap.</summary>
+    internal void Prefetch(ReadOnlySpan<ulong> hashes)
+    {
+        foreach (ulong hash in hashes)
+            _index.Prefetch(hash);
+        foreach (ulong hash in hashes)
+            _index.PrefetchEntry(hash);
+    }
+
     internal RangeTombstoneSet RangeTombstones()
     {
         if (RangeCount == 0)

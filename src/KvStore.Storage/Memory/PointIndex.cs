@@ -18,6 +18,7 @@ internal sealed unsafe class PointIndex
 {
     private const int Ways = 4;
     private const int CacheLine = 64;
+    private const int PrefetchedLines = 4;
     private const int TagShift = 48;
     private const ulong AddressBits = (1UL << TagShift) - 1;
 
@@ -86,6 +87,19 @@ internal sealed unsafe class PointIndex
     }
 
     internal void Prefetch(ulong hash) => BlockMemory.Prefetch(SetOf(hash));
+
+    /// <summary>Prefetches the beginning of the entry that probably has the key with this hash.</summary>
+    internal void PrefetchEntry(ulong hash)
+    {
+        ulong* set = SetOf(hash);
+        for (int way = 0; way < Ways; way++)
+        {
+            if (set[way] >> TagShift != hash >> TagShift)
+                continue;
+            for (int line = 0; line < PrefetchedLines; line++)
+                BlockMemory.Prefetch((byte*)NodeOf(set[way]) + (line * CacheLine));
+        }
+    }
 
     internal void Free() => NativeMemory.Free(_memory);
 

@@ -28,6 +28,7 @@ internal sealed class ReplicaShardActor : UntypedActor
     private readonly int _number, _shards;
     private readonly PartitionId[] _primaries;
     private readonly ReplicaPass _pass;
+    private readonly StatePrefetch _prefetch;
     private readonly PartitionHost<ReplicaServer> _host;
     private readonly int _partitionCount;
     private readonly IActorRef?[] _workers;
@@ -46,6 +47,7 @@ internal sealed class ReplicaShardActor : UntypedActor
         _lastHost = lastHost;
         _partitionCount = context.Ring.PartitionCount;
         _pass = new ReplicaPass(context.Self, new(context.Storage, context.Disk), NodeClock.Get(_system), _log, mayBlock: false);
+        _prefetch = new StatePrefetch(context.Disk);
         _workers = new IActorRef?[_partitionCount];
         _host = new PartitionHost<ReplicaServer>(Self, _system.Scheduler)
         {
@@ -133,6 +135,7 @@ internal sealed class ReplicaShardActor : UntypedActor
         var isKnown = reads.Epoch <= _context.Ring.Epoch;
         for (var i = 0; i < reads.Entries.Length; i++)
         {
+            if (i % StatePrefetch.MaxKeys == 0) Prefetch(reads.Entries.AsSpan(i), static read => (read.Partition, read.Key));
             var (partition, key, maxBytes, acceptsHeader) = reads.Entries[i];
             if (!IsOwn(partition)) continue;
             var from = new Requester(replyTo, i) { MaxBytes = maxBytes, AcceptsHeader = acceptsHeader };
@@ -141,6 +144,18 @@ internal sealed class ReplicaShardActor : UntypedActor
             if (hasReplied) continue;
             Admit(partition, reads.Epoch, new ReplicaProtocol.ReadReplica(reads.Epoch, partition, key, reads.Budget), from);
         }
+    }
+
+    /// <summary>Prefetches the states of the first entries. A lone one has no other whose misses could overlap.</summary>
+    private void Prefetch<T>(ReadOnlySpan<T> entries, Func<T, (PartitionId, BucketKey)> keyOf)
+    {
+        if (entries.Length == 1) return;
+        foreach (var entry in entries[..Math.Min(entries.Length, StatePrefetch.MaxKeys)])
+        {
+            var (partition, key) = keyOf(entry);
+            if (IsOwn(partition)) _prefetch.Add(partition, key);
+        }
+        _prefetch.Start();
     }
 
     private bool TryReadBytes(PartitionId partition, RingEpoch epoch, BucketKey key, Requester from)
@@ -169,6 +184,7 @@ internal sealed class ReplicaShardActor : UntypedActor
     {
         for (var i = 0; i < stores.Length; i++)
         {
+            if (i % StatePrefetch.MaxKeys == 0) Prefetch(stores.AsSpan(i), static store => (store.Partition, store.Key));
             var store = stores[i];
             if (IsOwn(store.Partition)) Admit(store.Partition, store.Epoch, store, new Requester(replyTo, i));
         }
