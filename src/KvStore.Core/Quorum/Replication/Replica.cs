@@ -145,6 +145,23 @@ internal sealed class Replica
     /// <summary>Starts the replica, and requests an incarnation or more counters if needed.</summary>
     public void Start(List<ReplicaEffect> effects) => _state.Start(_stoppedCleanly, effects);
 
+    /// <summary>Loads what a read or a write will use into the <see cref="ProcessorCache"/>.</summary>
+    public void Prefetch(bool isWrite)
+    {
+        ProcessorCache.Load(_queues);
+        ProcessorCache.Load(_state.Fence);
+        ProcessorCache.Load(_state.Meta);
+        ProcessorCache.Load(_state.Reserved);
+        if (!isWrite)
+            return;
+        ProcessorCache.Load(_writes);
+        ProcessorCache.Load(_scheduler);
+        ProcessorCache.Load(_stores.Proposals);
+        ProcessorCache.Load(_state.Terms);
+        ProcessorCache.Load(_state.Incarnation);
+        ProcessorCache.Load(_state.Tree.Current);
+    }
+
     // Calls on keys.
 
     /// <summary>Coordinates a client's write. Replies with Minted and then Stored, or with Refused.</summary>

@@ -1,3 +1,4 @@
+using KvStore.Core;
 using KvStore.Core.Replication;
 using KvStore.Node.Actors;
 using KvStore.Node.Counting;
@@ -37,6 +38,28 @@ internal sealed class ReplicaServer : IHostedPart
     public void Open() => _session.Open();
 
     public void Stop() => _session.Stop();
+
+    /// <summary>Loads what a read or a write will use into the <see cref="ProcessorCache"/>.</summary>
+    public void Prefetch(bool isWrite)
+    {
+        ProcessorCache.Load(Requests);
+        ProcessorCache.Load(_parts.Lifecycle);
+        ProcessorCache.Load(_parts.Disk);
+        ProcessorCache.Load(_parts.Slot);
+        if (_parts.Driver.IsStarted) _parts.Driver.Replica.Prefetch(isWrite);
+        if (!isWrite) return;
+        ProcessorCache.Load(_session);
+        ProcessorCache.Load(_parts.Driver.Effects);
+        ProcessorCache.Load(_parts.Calls);
+        ProcessorCache.Load(_parts.Counts);
+        ProcessorCache.Load(_parts.Indexes);
+        ProcessorCache.Load(_parts.TreeSaver);
+        ProcessorCache.Load(_parts.Vacancy);
+        ProcessorCache.Load(_parts.Fetches);
+        ProcessorCache.Load(_parts.Reporter);
+        ProcessorCache.Load(_parts.Repair);
+        ProcessorCache.Load(_parts.Reservations);
+    }
 
     /// <summary>Whether handling a message may run a script or read pages. Any message can resume a waiting call.</summary>
     public bool MayBlock(object message)

@@ -135,7 +135,8 @@ internal sealed class ReplicaShardActor : UntypedActor
         var isKnown = reads.Epoch <= _context.Ring.Epoch;
         for (var i = 0; i < reads.Entries.Length; i++)
         {
-            if (i % StatePrefetch.MaxKeys == 0) Prefetch(reads.Entries.AsSpan(i), static read => (read.Partition, read.Key));
+            if (i % StatePrefetch.MaxKeys == 0)
+                Prefetch(reads.Entries.AsSpan(i), isWrite: false, static read => (read.Partition, read.Key));
             var (partition, key, maxBytes, acceptsHeader) = reads.Entries[i];
             if (!IsOwn(partition)) continue;
             var from = new Requester(replyTo, i) { MaxBytes = maxBytes, AcceptsHeader = acceptsHeader };
@@ -146,16 +147,25 @@ internal sealed class ReplicaShardActor : UntypedActor
         }
     }
 
-    /// <summary>Prefetches the states of the first entries. A lone one has no other whose misses could overlap.</summary>
-    private void Prefetch<T>(ReadOnlySpan<T> entries, Func<T, (PartitionId, BucketKey)> keyOf)
+    /// <summary>Prefetches the states and the replicas of the first entries.</summary>
+    private void Prefetch<T>(ReadOnlySpan<T> entries, bool isWrite, Func<T, (PartitionId Partition, BucketKey Key)> keyOf)
     {
+        entries = entries[..Math.Min(entries.Length, StatePrefetch.MaxKeys)];
+        foreach (var entry in entries) PrefetchReplica(keyOf(entry).Partition, isWrite);
+
+        // A lone key has no other whose misses could overlap.
         if (entries.Length == 1) return;
-        foreach (var entry in entries[..Math.Min(entries.Length, StatePrefetch.MaxKeys)])
+        foreach (var entry in entries)
         {
             var (partition, key) = keyOf(entry);
             if (IsOwn(partition)) _prefetch.Add(partition, key);
         }
         _prefetch.Start();
+    }
+
+    private void PrefetchReplica(PartitionId partition, bool isWrite)
+    {
+        if (_host.Find(partition) is { IsLent: false, IsStopped: false } slot) slot.Part.Prefetch(isWrite);
     }
 
     private bool TryReadBytes(PartitionId partition, RingEpoch epoch, BucketKey key, Requester from)
@@ -184,7 +194,8 @@ internal sealed class ReplicaShardActor : UntypedActor
     {
         for (var i = 0; i < stores.Length; i++)
         {
-            if (i % StatePrefetch.MaxKeys == 0) Prefetch(stores.AsSpan(i), static store => (store.Partition, store.Key));
+            if (i % StatePrefetch.MaxKeys == 0)
+                Prefetch(stores.AsSpan(i), isWrite: true, static store => (store.Partition, store.Key));
             var store = stores[i];
             if (IsOwn(store.Partition)) Admit(store.Partition, store.Epoch, store, new Requester(replyTo, i));
         }
@@ -200,6 +211,7 @@ internal sealed class ReplicaShardActor : UntypedActor
 
     private void OnWrites(BatchProtocol.IReplicaBatch batch, object[] entries, IActorRef replyTo)
     {
+        for (var i = 0; i < entries.Length; i++) PrefetchReplica(batch.PartitionOf(i), isWrite: true);
         for (var i = 0; i < entries.Length; i++)
         {
             var partition = batch.PartitionOf(i);
@@ -218,6 +230,7 @@ internal sealed class ReplicaShardActor : UntypedActor
 
     private void OnCommitted(CommitGroup.Member[] commits)
     {
+        foreach (var commit in commits) PrefetchReplica(commit.Partition, isWrite: true);
         foreach (var commit in commits)
             Deliver(commit.Partition, new StorageProtocol.Committed(commit.WriterId, commit.Tag), Requester.None);
     }
