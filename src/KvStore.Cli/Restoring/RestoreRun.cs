@@ -212,6 +212,7 @@ internal sealed class RestoreRun(SavedCluster saved, TargetCluster target, Resto
     /// <summary>A restore deletes nothing, so what was written after the backup's time would be mixed with it.</summary>
     private async Task CheckEmpty(BackupSurvey survey, Ring ring)
     {
+        await CheckProjectionsAreEmpty(survey, ring);
         if (!request.NeedsEmptyTarget) return;
         foreach (var bucket in Selection.Buckets.Select(Selection.TargetOf).Where(name => ring.Buckets.Find(name) is not null))
         {
@@ -230,6 +231,21 @@ internal sealed class RestoreRun(SavedCluster saved, TargetCluster target, Resto
             ExitCode.Failed,
             $"{what}; nothing was changed. Restore beside it with --as NAME, or {remedy} first. "
             + "--merge adds only what is missing, and so also finishes an interrupted restore.");
+    }
+
+    /// <summary>A projection's position and keys must be of one moment, or it would skip events or handle them twice.</summary>
+    private async Task CheckProjectionsAreEmpty(BackupSurvey survey, Ring ring)
+    {
+        // A full restore begins in an empty cluster, and later finds its own keys.
+        if (Selection.IsWhole) return;
+        foreach (var bucket in survey.Projections.Select(Selection.TargetOf))
+        {
+            if (ring.Buckets.Find(bucket) is null || !await target.HasKeys(bucket, context.Cancelled)) continue;
+            throw new CliException(
+                ExitCode.Failed,
+                $"bucket '{bucket}' has keys, and a projection cannot be merged with them; nothing was changed. "
+                + $"Stop the projection, run kv bucket empty {bucket}, and restore again.");
+        }
     }
 
     private async Task<Dictionary<BucketName, OutcomeCounts>> Write(

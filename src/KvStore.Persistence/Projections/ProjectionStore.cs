@@ -3,6 +3,7 @@ using KvStore.Client.Requests;
 using KvStore.Client.Typed;
 using KvStore.Core.Buckets;
 using KvStore.Core.Identity;
+using KvStore.Core.Journals;
 
 namespace KvStore.Persistence.Projections;
 
@@ -19,7 +20,7 @@ internal sealed class ProjectionStore(KvClient client, BucketName bucket, KvProj
     /// <summary>Says why the keys may be wrong. It stays until a rebuild or an operator deletes it.</summary>
     public const string DefectKey = Prefix + "defect";
 
-    private const string PositionKey = Prefix + "position", ProblemKey = Prefix + "problem";
+    private const string PositionKey = JournalKeys.ProjectionPosition, ProblemKey = Prefix + "problem";
     private const int MaxProblemLength = 2000;
 
     private readonly ProjectionPosition _initial = new(options.Tag, options.StartAfter);
