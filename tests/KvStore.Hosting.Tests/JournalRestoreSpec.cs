@@ -177,6 +177,46 @@ public sealed class JournalRestoreSpec : IAsyncLifetime
         Assert.Null(await CatchUp(ahead));
     }
 
+    [Fact]
+    public async Task A_projection_is_restored_only_into_an_empty_bucket()
+    {
+        const string restore = "restore saved --bucket projection-count --yes";
+        await Group.Start();
+        var projection = Counter("count");
+        await Host.AskDiary("saved");
+        await CatchUp(projection);
+        await Kv("backup saved", 0, "");
+        await Host.AskDiary("later");
+        await CatchUp(projection);
+
+        await Kv(restore, 1, "kv bucket empty projection-count");
+        await Kv($"{restore} --replace", 1, "kv bucket empty projection-count");
+        await Kv("bucket empty projection-count --yes", 0, "");
+        await Kv(restore, 0, "");
+
+        Assert.Null(await CatchUp(projection));
+        Assert.Equal(2, await projection.GetAsync<int>("events"));
+    }
+
+    [Fact]
+    public async Task A_physically_restored_journal_refuses_the_projection_of_an_unrelated_cluster()
+    {
+        await Group.Start();
+        await Host.AskDiary("unrelated");
+        await CatchUp(Counter("count"));
+        await Kv("backup unrelated", 0, "");
+        await Group.Stop();
+        Host.Options!.DataDirectory += "-second";
+        await Group.Start();
+        await Host.AskDiary("saved");
+        await Kv("backup saved", 0, "");
+        await RestoreDirectory("saved");
+
+        await Kv("restore unrelated --bucket projection-count --yes", 0, "");
+
+        Assert.Matches("another journal", (await Assert.ThrowsAsync<KvException>(() => CatchUp(Counter("count")))).Message);
+    }
+
     [Theory]
     [InlineData(true)]
     [InlineData(false)]

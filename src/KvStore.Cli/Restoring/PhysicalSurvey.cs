@@ -64,7 +64,8 @@ internal sealed record PhysicalSurvey(
     /// <summary>Returns the plan of a new cluster, given an address for each of <see cref="Members"/>.</summary>
     public PhysicalPlan PlanAt(IEnumerable<string> addresses)
     {
-        var cluster = RestoredRing.NewClusterId(BitConverter.ToUInt64(RandomNumberGenerator.GetBytes(sizeof(ulong))));
+        var random = BitConverter.ToUInt32(RandomNumberGenerator.GetBytes(sizeof(uint)));
+        var cluster = RestoredRing.DescendantOf(Saved.Cluster, random);
         var byNode = Members.Select(member => member.Id).Zip(addresses).ToDictionary();
         var ring = RestoredRing.Of(OldRings.Raise(Saved), cluster, byNode);
         return new PhysicalPlan(Source, Cut.Stamp, WireCodec.EncodeRing(ring), Copies);

@@ -99,7 +99,8 @@ internal sealed class OpenJournal
 
         // A physical restore keeps the epochs, in a cluster with another id.
         var ring = await Client.RequireRing(isFresh: false, CancellationToken.None);
-        if (origin.Epoch == Identity.Epoch && _bucketEpoch < ring.StrongEpochs.Restored) return true;
+        var isSameBucket = origin.Epoch == Identity.Epoch && origin.IsRelatedTo(ring.Cluster);
+        if (isSameBucket && _bucketEpoch < ring.StrongEpochs.Restored) return true;
 
         // A logical restore makes new offsets begin above the floor. An import sets a floor too, but has events below it.
         var floor = JournalKeys.ReadCounter(await Get(Slice(0), JournalKeys.OffsetFloor));

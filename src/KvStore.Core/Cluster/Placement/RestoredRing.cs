@@ -15,6 +15,13 @@ internal static class RestoredRing
     /// <summary>Returns a cluster id whose second half is a hash of the first, so that <see cref="IsRestored"/> holds.</summary>
     public static ClusterId NewClusterId(ulong random) => new(random, StableHash.Of("restored"u8, random));
 
+    /// <summary>Returns the id for a restore of a cluster, which has the <see cref="LineageOf"/> the original.</summary>
+    public static ClusterId DescendantOf(ClusterId original, uint random) =>
+        NewClusterId(((ulong)LineageOf(original) << 32) | random);
+
+    /// <summary>Returns a number that a cluster shares with all that were restored from it, directly or not.</summary>
+    public static uint LineageOf(ClusterId cluster) => (uint)(cluster.High >> 32);
+
     /// <summary>Whether an id comes from a restore, and so cannot be derived from any member list.</summary>
     public static bool IsRestored(ClusterId cluster) => cluster == NewClusterId(cluster.High);
 
