@@ -44,7 +44,7 @@ internal sealed record IssuedOffsets(long Last, IReadOnlyList<OffsetJump> Jumps)
         return row;
     }
 
-    /// <summary>Continues above the floors of the journal and of its log. A restore of the journal records its own jump.</summary>
+    /// <summary>Continues above the floors of the journal and its log. A restore of the journal records its own jump.</summary>
     public IssuedOffsets RaisedTo(long journalFloor, long logFloor)
     {
         var last = Math.Max(Last, journalFloor);
