@@ -191,6 +191,7 @@ public sealed class JournalRestoreSpec : IAsyncLifetime
 
         await Kv(restore, 1, "kv bucket empty projection-count");
         await Kv($"{restore} --replace", 1, "kv bucket empty projection-count");
+        await Kv($"{restore} --replace --match *", 1, "kv bucket empty projection-count");
         await Kv("bucket empty projection-count --yes", 0, "");
         await Kv(restore, 0, "");
 

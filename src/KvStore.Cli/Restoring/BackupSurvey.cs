@@ -49,7 +49,7 @@ internal sealed class BackupSurvey(MergedBackup backup, RestoreSelection selecti
     /// <summary>The event journals, by bucket.</summary>
     public Dictionary<BucketName, SavedJournal> Journals { get; } = [];
 
-    /// <summary>The buckets that hold a projection, and are restored with all their keys.</summary>
+    /// <summary>The buckets whose selected keys include the position of a projection.</summary>
     public HashSet<BucketName> Projections { get; } = [];
 
     public SavedTables Tables { get; } = new(backup, selection);
@@ -129,7 +129,7 @@ internal sealed class BackupSurvey(MergedBackup backup, RestoreSelection selecti
         {
             cancelled.ThrowIfCancellationRequested();
             _missing.Remove(key.Key);
-            if (key.Key == PositionKey && selection.TakesEveryKey) Projections.Add(bucket);
+            if (key.Key == PositionKey) Projections.Add(bucket);
             if (SavedJournal.LayoutIn(key) is { } layout)
             {
                 if (selection.TakesEveryKey) JournalOf(bucket).Layout = layout;
