@@ -66,13 +66,22 @@ internal sealed record PatchKey(ReadOnlyMemory<byte> Key, ReadOnlyMemory<byte> E
     /// <summary>
     /// Returns a patch that follows the one for this value, and exempts it from the default time to live. It changes no content.
     /// </summary>
-    public static Invocation Persist(ReadOnlyMemory<byte> key, KeyValue value)
+    public static Invocation Persist(ReadOnlyMemory<byte> key, KeyValue value) => Persist(key, value.Type, value.ExpiresAt);
+
+    /// <summary>
+    /// Returns the <see cref="Persist(ReadOnlyMemory{byte}, KeyValue)"/> for an encoded change that creates a key without an
+    /// expiry, or null. A change with siblings carries the exemption itself.
+    /// </summary>
+    public static Invocation? ExemptionOf(ReadOnlyMemory<byte> key, ReadOnlyMemory<byte> change)
     {
-        var fields = new FieldBuffer();
-        fields.Count((int)(value.Members is null ? Kind.Expire : Kind.Edit));
-        fields.Count(value.ExpiresAt);
-        fields.Count((int)value.Type);
-        return new Invocation(Name, [key, fields.Written]);
+        var fields = new FieldReader(change);
+        var kind = (Kind)fields.Count((long)Kind.Rebuild);
+        var expiresAt = fields.Time();
+        var type = (ObjectType)fields.Count((long)ObjectTypes.Last);
+        var hasSiblings =
+            kind == Kind.Value && ReadValue(ref fields, expiresAt, exists: false) is [Change.Put { Earlier: not null }];
+        if (expiresAt != 0 || hasSiblings) return null;
+        return Persist(key, type, expiresAt);
     }
 
     public override Reply Run(KeyValues keys, CommandContext at)
@@ -96,6 +105,15 @@ internal sealed record PatchKey(ReadOnlyMemory<byte> Key, ReadOnlyMemory<byte> E
         if (!fields.IsDone || changes.Length == 0) return Damaged;
         foreach (var change in changes) keys.Apply(Key, change);
         return Reply.Ok;
+    }
+
+    private static Invocation Persist(ReadOnlyMemory<byte> key, ObjectType type, long expiresAt)
+    {
+        var fields = new FieldBuffer();
+        fields.Count((int)(type == ObjectType.Bytes ? Kind.Expire : Kind.Edit));
+        fields.Count(expiresAt);
+        fields.Count((int)type);
+        return new Invocation(Name, [key, fields.Written]);
     }
 
     private static Kind KindOf(KeyValue before, KeyValue after) =>

@@ -38,6 +38,8 @@ internal sealed record KeyTransfer(
     /// <summary>Whether the destination's policy stores siblings.</summary>
     public bool DestinationKeepsSiblings { get; init; }
 
+    public bool DestinationHasDefaultTtl { get; init; }
+
     /// <summary>The equivalent command if both databases are the same. For MOVE, it has the same error.</summary>
     public Invocation WithinDatabase =>
         Replaces ? new("COPY", [Source, Destination, "REPLACE"u8.ToArray()]) : new("COPY", [Source, Destination]);
@@ -59,8 +61,15 @@ internal sealed record KeyTransfer(
     public static KeyTransfer? Of(Invocation invocation) =>
         CommandTable.TryParse(invocation, out _, out _) ? Parse(new Arguments(invocation)) : null;
 
-    public Invocation WritePart(ReadOnlyMemory<byte> content) =>
-        Transaction.Of([], [Patch(Destination, content, IsMove ? "move_to"u8 : "copy_to"u8)]);
+    public Invocation WritePart(ReadOnlyMemory<byte> content)
+    {
+        var write = Patch(Destination, content, IsMove ? "move_to"u8 : "copy_to"u8);
+
+        // Redis keeps the lack of an expiry, so a permanent key must not get the destination's default.
+        if (DestinationHasDefaultTtl && PatchKey.ExemptionOf(Destination, content) is { } exemption)
+            return Transaction.Of([], [write, exemption]);
+        return Transaction.Of([], [write]);
+    }
 
     internal static KeyTransfer Parse(Arguments arguments)
     {

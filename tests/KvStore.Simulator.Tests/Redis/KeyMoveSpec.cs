@@ -1,3 +1,8 @@
+using Akka.Actor;
+using KvStore.Core.Buckets;
+using KvStore.Core.Coordination;
+using KvStore.Core.Identity;
+using KvStore.Node.RingOwner;
 using KvStore.Simulator.Machines;
 using KvStore.Simulator.Redis;
 using static KvStore.Simulator.Tests.Redis.RedisScript;
@@ -29,6 +34,31 @@ public sealed class KeyMoveSpec
 
         Assert.Equal($":{1 - balances.Sum()} :{balances.Sum()}", await InBoth(cluster, bucket, "EXISTS k"));
     });
+
+    [Theory]
+    [InlineData(BucketPolicy.Siblings)]
+    [InlineData(BucketPolicy.LastWriterWins)]
+    public void A_permanent_key_stays_so_in_a_database_with_a_default_time_to_live(BucketPolicy policy) =>
+        Run(async (_, cluster) =>
+        {
+            foreach (var name in (string[])["db5", "db6"])
+            {
+                var database = new BucketChange.Create(BucketName.Create(name), policy, Quorum.OfMajorities(3));
+                var create = new RingCommands.ChangeBucket(database with { DefaultTtl = 100 * Second });
+                await cluster.Nodes.Node(0)!.RingOwner.Ask(create, Timeout.InfiniteTimeSpan);
+                await cluster.Nodes.Settled();
+            }
+            var client = await cluster.Connect();
+            string[] commands =
+            [
+                "SELECT 5", "SET s v", "HSET h f v", "SET expiring v EX 5000", "PERSIST s", "PERSIST h", "COPY s copy DB 6",
+                "MOVE s 6", "MOVE h 6", "MOVE expiring 6", "SELECT 6",
+            ];
+            foreach (var command in commands) Assert.Matches("^(\\+OK|:1)$", $"{await client.Ask(command)}");
+
+            foreach (var key in (string[])["s", "h", "copy"]) await client.Expect($"TTL {key}", ":-1");
+            Assert.Matches("^:(4...|5000)$", $"{await client.Ask("TTL expiring")}");
+        });
 
     [Theory]
     [InlineData(RedisCluster.Default)]

@@ -44,6 +44,7 @@ internal sealed class TransferCommands(KeyAccess keys)
         {
             CarriesSiblings = Version7.MovesSiblings(ring.Level),
             DestinationKeepsSiblings = ring.Buckets.Find(bucket)?.Policy == BucketPolicy.Siblings,
+            DestinationHasDefaultTtl = ring.Buckets.Find(bucket)?.DefaultTtl is not null,
         };
         return Replies.Of(await new KeyMover(keys.Spaces.Gateway).Run(transfer, source.Key, destination.Key));
     }
