@@ -7,6 +7,7 @@ using KvStore.Simulator.Machines;
 using KvStore.Simulator.Scenarios;
 using KvStore.Simulator.Worlds;
 using KvStore.Storage;
+using KvStore.Storage.Vfs;
 using KvStore.Wire;
 
 namespace KvStore.Simulator.Tests;
@@ -17,6 +18,7 @@ public sealed class DiskHealingSpec
     private World _world = null!;
     private SimulatedCluster _cluster = null!;
     private ColdKeys _cold = null!;
+    private int _failingReads;
 
     private KvNode Victim => _cluster.Node(0)!;
 
@@ -35,6 +37,24 @@ public sealed class DiskHealingSpec
         await _cluster.Start(0);
         Assert.Equal(2u, Victim.Disk.Data.StartNumber);
         _cold.CheckStored();
+    });
+
+    /// <summary>The second failure hits the scan that the first one has caused.</summary>
+    [Theory]
+    [InlineData(1)]
+    [InlineData(2)]
+    [InlineData(3)]
+    public void Reads_that_fail_only_briefly_lose_no_key_and_no_count(int failures) => Run(3, async () =>
+    {
+        // The first read opens the table, which survives a failure. The failure must hit a block with keys.
+        await _cold.Read(0, key: 0);
+        _failingReads = failures;
+        var read = Assert.IsType<ReplicaProtocol.ReplicaRead>(await _cold.Read(0, key: 1));
+        Assert.Equal(ReadReplyKind.Unreadable, read.Answer.Kind);
+        await _world.Delay(TimeSpan.FromSeconds(5));
+
+        await Healed();
+        Assert.Equal(ColdKeys.Count, Victim.Keys);
     });
 
     [Fact]
@@ -150,7 +170,7 @@ public sealed class DiskHealingSpec
     private void Run(int nodes, Func<Task> test)
     {
         using var world = new World(new SimulationOptions { MaxSteps = 1_000_000 });
-        (_world, _cluster) = (world, new SimulatedCluster(world, nodes));
+        (_world, _cluster) = (world, new SimulatedCluster(world, nodes) { WrapFiles = WithFailingReads });
         _cold = new ColdKeys(world, _cluster);
         world.Run(async () =>
         {
@@ -163,6 +183,17 @@ public sealed class DiskHealingSpec
             await world.Delay(TimeSpan.FromSeconds(1));
             await test();
         });
+    }
+
+    private IFileSystem WithFailingReads(int node, IFileSystem files) =>
+        node == 0 ? new FaultyFileSystem(files) { Plan = FaultOf } : files;
+
+    private Fault FaultOf(FileCall call)
+    {
+        var readsTable = call.Operation == FileOperation.Read && call.Path.EndsWith(".sst", StringComparison.Ordinal);
+        if (!readsTable || _failingReads == 0) return Fault.None;
+        _failingReads--;
+        return Fault.IOError;
     }
 
     private IEnumerable<string> Paths(string ending) => _cluster.Files(0).List("/data")

@@ -481,6 +481,20 @@ public sealed class ReplicaSpec
     }
 
     [Fact]
+    public void A_tree_that_was_built_beside_damage_is_rebuilt_when_the_replica_becomes_complete()
+    {
+        var replica = Ready();
+        replica.OnDamageFound(SomeKey, _effects);
+        var withHoles = replica.Tree;
+        withHoles.CompleteScan();
+
+        replica.OnExchangeCompleted(B, new SeenClaim(VersionVector.Empty, VersionVector.Empty), [B], _effects);
+
+        Assert.True(withHoles.IsRetired);
+        Assert.Same(replica.Tree, Of<ReplicaEffect.RebuildTree>().Last().Tree);
+    }
+
+    [Fact]
     public void A_changing_key_without_its_encoding_is_not_read_as_absent()
     {
         var replica = Ready();

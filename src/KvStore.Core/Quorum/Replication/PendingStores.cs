@@ -190,9 +190,9 @@ internal sealed class PendingStores(ReplicaState state, KeyQueues queues, int sm
         return (pending, others);
     }
 
-    /// <summary>Deletes the records that are still unreadable and idle after exchanges with all other primaries.</summary>
+    /// <summary>Deletes the idle records that cannot be decoded after exchanges with all other primaries.</summary>
     /// <remarks>No primary has these keys, so they were reaped.</remarks>
-    public void DeleteUnreadable(List<ReplicaEffect> effects)
+    public void DeleteUnreadable(Predicate<BucketKey> isUndecodable, List<ReplicaEffect> effects)
     {
         var unreadable = state.ClearAllDamage();
         foreach (var key in unreadable.Order())
@@ -200,12 +200,20 @@ internal sealed class PendingStores(ReplicaState state, KeyQueues queues, int sm
             // A merge may be restoring the key. The deletion would follow its store in the log, and erase an acknowledged write.
             if (queues.Find(key) is not null)
                 continue;
+
+            // After a read that failed only once, the record is intact. The exchanges found no difference, and left it.
+            if (!isUndecodable(key))
+                continue;
             var ticket = NextTicket();
             effects.Add(new ReplicaEffect.Store(ticket, key, SiblingSet.Empty, [])
             {
                 Pages = PageBatch.DeletingBeyond(CellMap.None),
             });
         }
+
+        // The last scan has skipped what it could not read, which may be readable again.
+        if (unreadable.Length > 0)
+            state.Tree.Rebuild(state.Role, effects);
     }
 
     /// <summary>Forgets the stores in flight, whose outcome is unknown.</summary>

@@ -85,6 +85,9 @@ internal sealed class Replica
     /// <summary>Returns whether the disk has only its reserve left.</summary>
     public Func<bool> IsDiskFull { get; init; } = static () => false;
 
+    /// <summary>Returns whether the disk can read a key's record, and its bytes are not a valid state.</summary>
+    public Predicate<BucketKey> IsUndecodable { get; init; } = static _ => true;
+
     /// <summary>Primary or fallback; changes with the ring.</summary>
     public ReplicaRole Role => _state.Role;
 
@@ -604,7 +607,7 @@ internal sealed class Replica
         // replica incomplete again.
         var hasBecomeComplete = _state.RecordExchange(peer, byPeer, otherPrimaries);
         if (hasBecomeComplete)
-            _stores.DeleteUnreadable(effects);
+            _stores.DeleteUnreadable(IsUndecodable, effects);
         _state.Save(effects);
     }
 

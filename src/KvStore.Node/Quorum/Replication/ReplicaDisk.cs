@@ -13,6 +13,7 @@ using KvStore.Core.Transactions;
 using KvStore.Data;
 using KvStore.Node.Disk;
 using KvStore.Node.Listing;
+using KvStore.Transport.Loop;
 
 namespace KvStore.Node.Replication;
 
@@ -112,6 +113,15 @@ internal sealed class ReplicaDisk(ReplicaContext context, PartitionId partition,
         if (!missedCache && TryLoadCached(name, out result)) return true;
         Send(new StorageProtocol.Load(Owner, WriterId, partition, name, DataKeys.State(partition, name)));
         return false;
+    }
+
+    /// <inheritdoc cref="Replica.IsUndecodable"/>
+    /// <remarks>Blocks on the disk. A block that cannot be read is left to the healer, which drops it.</remarks>
+    public bool IsUndecodable(BucketKey name)
+    {
+        EventLoop.BeforeBlocking();
+        context.Disk.TryReadRecord(DataKeys.State(partition, name), mayWait: true, out var bytes);
+        return bytes is not null && !SiblingSetCodec.TryRead(bytes, out _);
     }
 
     /// <param name="store">The state to write. The replica has decided whether a full disk may take it.</param>

@@ -287,6 +287,7 @@ internal sealed class ReplicaSession(ReplicaContext context, ReplicaComponents p
         {
             Pages = pages,
             ReadCached = parts.Disk.TryReadSmall,
+            IsUndecodable = parts.Disk.IsUndecodable,
             IsDiskFull = () => context.Disk.IsFull,
         };
         if (opened.SavedTree is { } saved) parts.TreeSaver.Resume(saved, tree);
