@@ -3,6 +3,7 @@ using Akka.Persistence.Query;
 using Akka.Streams.Dsl;
 using KvStore.Client;
 using KvStore.Core.Identity;
+using KvStore.Core.Journals;
 using KvStore.Persistence;
 using KvStore.Persistence.Projections;
 using KvStore.Persistence.Query;
@@ -173,7 +174,7 @@ public sealed class JournalRestoreSpec : IAsyncLifetime
         await Host.AskDiary("new");
         Assert.Null(await CatchUp(level));
         Assert.Matches("restored.*Rebuild", await CatchUp(ahead));
-        await Kv($"delete {ProjectionStore.DefectKey} --bucket projection-ahead", 0, "");
+        await Kv($"delete {ProjectionKeys.Defect} --bucket projection-ahead", 0, "");
         Assert.Null(await CatchUp(ahead));
     }
 
@@ -195,6 +196,27 @@ public sealed class JournalRestoreSpec : IAsyncLifetime
         await Kv("bucket empty projection-count --yes", 0, "");
         await Kv(restore, 0, "");
 
+        Assert.Null(await CatchUp(projection));
+        Assert.Equal(2, await projection.GetAsync<int>("events"));
+    }
+
+    [Theory]
+    [InlineData("")]
+    [InlineData(" --keep-existing")]
+    public async Task An_imported_projection_has_a_problem_until_it_is_rebuilt(string options)
+    {
+        await Group.Start();
+        var projection = Counter("count");
+        await Host.AskDiary("saved");
+        await CatchUp(projection);
+        await Kv("export saved.jsonl --bucket projection-count", 0, "");
+        await Host.AskDiary("later");
+        await CatchUp(projection);
+
+        await Kv($"import saved.jsonl --yes{options}", 0, "rebuild");
+
+        Assert.Matches("imported.*Rebuild", await CatchUp(projection));
+        await projection.RebuildAsync();
         Assert.Null(await CatchUp(projection));
         Assert.Equal(2, await projection.GetAsync<int>("events"));
     }

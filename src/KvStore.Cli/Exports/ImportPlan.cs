@@ -35,6 +35,12 @@ internal sealed class ImportPlan(Stream file, ImportOptions options, ImportTarge
 {
     public const int MaxKeys = 500_000_000;
 
+    private static readonly Key PositionKey = Key.Of(ProjectionKeys.Position);
+    private static readonly Key DefectKey = Key.Of(ProjectionKeys.Defect);
+
+    private static readonly byte[] ImportedDefect =
+        [.. "The keys were imported from an export, so they may lack the effects of events or include some twice."u8];
+
     private readonly SortedSet<BucketName> _buckets = [];
     private readonly SortedSet<int> _databases = [];
     private readonly Dictionary<BucketName, DataVolume> _volumes = [];
@@ -262,6 +268,12 @@ internal sealed class ImportPlan(Stream file, ImportOptions options, ImportTarge
             line = row.Line;
             openStreams += row.Mark switch { StreamMark.First => 1, StreamMark.Last => -1, _ => 0 };
             yield return row;
+            if (!IsProjectionPosition(row) || !IsWanted(row)) continue;
+
+            // The keys may be older or newer than this position, so the projection would skip events or handle them twice.
+            diagnostics.Note($"Bucket '{BucketOf(row)}' is a projection's, and an export is not of one moment. "
+                + "The projection reports a problem until you rebuild it.");
+            yield return new FileRow(row.Bucket, DefectKey, ImportedDefect) { Line = row.Line };
         }
         if (openStreams > 0 && !options.AllowsUnfinished && !diagnostics.IsFull)
             diagnostics.Mistake(
@@ -269,6 +281,9 @@ internal sealed class ImportPlan(Stream file, ImportOptions options, ImportTarge
                 "The export is not finished: its last row is missing. "
                 + "Export again, or add --allow-unfinished to import it anyway.");
     }
+
+    private bool IsProjectionPosition(FileRow row) =>
+        row.Key == PositionKey && BucketOf(row).Value.StartsWith(ProjectionKeys.BucketPrefix, StringComparison.Ordinal);
 
     private string? MistakeAfter(List<FileRow> rows, long bytes, FileRow row)
     {
@@ -294,8 +309,9 @@ internal sealed class ImportPlan(Stream file, ImportOptions options, ImportTarge
     private bool IsJournalMarker(ImportEntry entry) =>
         entry.Rows[0].Key == JournalLayout.MarkerKey && target.Bucket(entry.Bucket) is { IsStrong: true };
 
-    private bool IsWanted(ImportEntry entry) =>
-        options.Filter.Takes(entry.Rows[0].Bucket ?? BucketName.Default) && options.Filter.Takes(entry.Rows[0].Key);
+    private bool IsWanted(ImportEntry entry) => IsWanted(entry.Rows[0]);
+
+    private bool IsWanted(FileRow row) => options.Filter.Takes(row.Bucket ?? BucketName.Default) && options.Filter.Takes(row.Key);
 
     private string? RefusalOfObject(ImportEntry entry)
     {

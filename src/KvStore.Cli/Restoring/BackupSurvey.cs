@@ -14,7 +14,7 @@ namespace KvStore.Cli.Restoring;
 /// </summary>
 internal sealed class BackupSurvey(MergedBackup backup, RestoreSelection selection)
 {
-    private static readonly Key PositionKey = Key.Of(JournalKeys.ProjectionPosition);
+    private static readonly Key PositionKey = Key.Of(ProjectionKeys.Position);
 
     private readonly Dictionary<BucketName, (long Keys, long Bytes)> _sizes = [];
     private readonly Dictionary<BucketName, DataVolume> _volumes = [];

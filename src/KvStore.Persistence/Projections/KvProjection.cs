@@ -32,7 +32,7 @@ public sealed class KvProjection
     {
         ArgumentException.ThrowIfNullOrEmpty(name);
         ArgumentNullException.ThrowIfNull(handler);
-        if (!BucketName.TryCreate($"projection-{name}", out var bucket, out var problem))
+        if (!BucketName.TryCreate(ProjectionKeys.BucketPrefix + name, out var bucket, out var problem))
             throw new ArgumentException($"The projection's bucket would be 'projection-{name}'. {problem}", nameof(name));
         if (options.StartAfter is < 0 or long.MaxValue)
             throw new ArgumentException("StartAfter must be 0, or the offset of an event.", nameof(options));
@@ -155,7 +155,7 @@ public sealed class KvProjection
         return defect is null
             ? null
             : $"{defect} The projection continues. Rebuild it from the stored events, or correct its keys and run: "
-                + $"kv delete '{ProjectionStore.DefectKey}' --bucket {Bucket}";
+                + $"kv delete '{ProjectionKeys.Defect}' --bucket {Bucket}";
     }
 
     internal sealed class Registry : IExtension

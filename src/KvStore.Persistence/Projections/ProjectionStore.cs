@@ -15,12 +15,6 @@ namespace KvStore.Persistence.Projections;
 /// </summary>
 internal sealed class ProjectionStore(KvClient client, BucketName bucket, KvProjectionOptions options)
 {
-    public const string Prefix = "$projection/";
-
-    /// <summary>Says why the keys may be wrong. It stays until a rebuild or an operator deletes it.</summary>
-    public const string DefectKey = Prefix + "defect";
-
-    private const string PositionKey = JournalKeys.ProjectionPosition, ProblemKey = Prefix + "problem";
     private const int MaxProblemLength = 2000;
 
     private readonly ProjectionPosition _initial = new(options.Tag, options.StartAfter);
@@ -28,7 +22,7 @@ internal sealed class ProjectionStore(KvClient client, BucketName bucket, KvProj
 
     public BucketName Bucket => bucket;
 
-    public static bool IsReserved(string key) => key.StartsWith(Prefix, StringComparison.Ordinal);
+    public static bool IsReserved(string key) => key.StartsWith(ProjectionKeys.Prefix, StringComparison.Ordinal);
 
     public TypedKeys<T> KeysOf<T>(IValueSerializer<T>? serializer) => new(client, bucket, new() { Serializer = serializer });
 
@@ -40,7 +34,7 @@ internal sealed class ProjectionStore(KvClient client, BucketName bucket, KvProj
             : (await KeysOf(serializer).Read(CheckedArguments.KeyOf(key), repairs: false, cancelled)).Value;
 
     public async Task<ProjectionPosition> Position(CancellationToken cancelled) =>
-        OrInitial(await Get<ProjectionPosition>(PositionKey, serializer: null, cancelled));
+        OrInitial(await Get<ProjectionPosition>(ProjectionKeys.Position, serializer: null, cancelled));
 
     /// <summary>A commit may not have reached all its partitions. A read waits for that, unlike a listing.</summary>
     public Task AwaitNewKeys(ProjectionPosition position, CancellationToken cancelled) =>
@@ -65,14 +59,15 @@ internal sealed class ProjectionStore(KvClient client, BucketName bucket, KvProj
             var ring = await client.RequireRing(isFresh: false, cancelled);
             var newKeys = typed.NewKeys.DistinctBy(key => ring.PartitionOf(new BucketKey(bucket, Key.Of(key))));
             next = reached with { NewKeys = [.. newKeys] };
-            keys.Put(PositionKey, positions.Serialize(next).ToArray());
+            keys.Put(ProjectionKeys.Position, positions.Serialize(next).ToArray());
         }
     }
 
     public async Task BeginRebuild(CancellationToken cancelled)
     {
         await Create(cancelled);
-        await client.Bucket<ProjectionPosition>(bucket.Value).UpdateAsync(PositionKey, at => Cleared(at ?? _initial), cancelled);
+        await client.Bucket<ProjectionPosition>(bucket.Value)
+            .UpdateAsync(ProjectionKeys.Position, at => Cleared(at ?? _initial), cancelled);
 
         // Otherwise a caller that waits for the rebuild would take the earlier failure for that of the rebuild.
         await Report(problem: null, rebuilds: null, cancelled);
@@ -81,9 +76,9 @@ internal sealed class ProjectionStore(KvClient client, BucketName bucket, KvProj
             at with { Tag = options.Tag, Offset = 0, CheckedTo = null, Rebuilds = at.Rebuilds + 1, IsClearing = true };
     }
 
-    public Task<string?> Problem(CancellationToken cancelled) => Get<string>(ProblemKey, serializer: null, cancelled);
+    public Task<string?> Problem(CancellationToken cancelled) => Get<string>(ProjectionKeys.Problem, serializer: null, cancelled);
 
-    public Task<string?> Defect(CancellationToken cancelled) => Get<string>(DefectKey, serializer: null, cancelled);
+    public Task<string?> Defect(CancellationToken cancelled) => Get<string>(ProjectionKeys.Defect, serializer: null, cancelled);
 
     /// <summary>Stores the last failure, or null after a success, for the application's other processes.</summary>
     /// <param name="problem">The failure.</param>
@@ -101,14 +96,14 @@ internal sealed class ProjectionStore(KvClient client, BucketName bucket, KvProj
         {
             var isOutdated = rebuilds is not null && rebuilds != (await PositionIn(keys)).Rebuilds;
             if (isOutdated) return;
-            if (problem is null) keys.Delete(ProblemKey);
-            else keys.Put(ProblemKey, KeysOf<string>(serializer: null).Serialize(problem).ToArray());
+            if (problem is null) keys.Delete(ProjectionKeys.Problem);
+            else keys.Put(ProjectionKeys.Problem, KeysOf<string>(serializer: null).Serialize(problem).ToArray());
         }
     }
 
     private async Task<ProjectionPosition> PositionIn(IBucketTransaction<byte[]> keys) =>
-        await keys.GetAsync(PositionKey) is { } stored
-            ? OrInitial(KeysOf<ProjectionPosition>(serializer: null).Deserialize(Key.Of(PositionKey), stored))
+        await keys.GetAsync(ProjectionKeys.Position) is { } stored
+            ? OrInitial(KeysOf<ProjectionPosition>(serializer: null).Deserialize(Key.Of(ProjectionKeys.Position), stored))
             : _initial;
 
     /// <summary>A projection that has only waited for its first event still follows a change of its options.</summary>

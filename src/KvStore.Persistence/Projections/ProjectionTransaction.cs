@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using KvStore.Client;
 using KvStore.Core.Identity;
+using KvStore.Core.Journals;
 
 namespace KvStore.Persistence.Projections;
 
@@ -53,12 +54,12 @@ internal sealed class ProjectionTransaction(ProjectionStore store, IBucketTransa
     /// <summary>Stores a defect, if there is one, in the commit that moves the position past its cause.</summary>
     public void Record(string? defect)
     {
-        if (defect is not null) keys.Put(ProjectionStore.DefectKey, store.KeysOf<string>(null).Serialize(defect).ToArray());
+        if (defect is not null) keys.Put(ProjectionKeys.Defect, store.KeysOf<string>(null).Serialize(defect).ToArray());
     }
 
-    public void ClearDefect() => keys.Delete(ProjectionStore.DefectKey);
+    public void ClearDefect() => keys.Delete(ProjectionKeys.Defect);
 
     private bool Use(string key) => ProjectionStore.IsReserved(key)
-        ? throw new ArgumentException($"Keys that begin with {ProjectionStore.Prefix} are reserved. Use another.", nameof(key))
+        ? throw new ArgumentException($"Keys that begin with {ProjectionKeys.Prefix} are reserved. Use another.", nameof(key))
         : _used.Add(key);
 }

@@ -23,9 +23,6 @@ internal static class JournalKeys
 
     public const byte RestoredToArea = (byte)'b';
 
-    /// <summary>The key in a projection's bucket that says which events its other keys reflect.</summary>
-    public const string ProjectionPosition = "$projection/position";
-
     public static readonly Key AllEvents = Key.Of("all"), PersistenceIds = Key.Of("ids");
 
     /// <summary>In a slice, the number of its last chunk. In an index, its <see cref="IssuedOffsets"/>.</summary>
