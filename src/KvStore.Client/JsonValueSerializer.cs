@@ -27,9 +27,7 @@ public sealed class JsonValueSerializer<T>(JsonSerializerOptions? options = null
     {
         Contracts.LossOf(typeof(T))?.Throw(typeof(T));
         var bytes = JsonSerializer.SerializeToUtf8Bytes(value, Contracts.Options);
-
-        // Serializing comes first, because it refuses cycles, and may consume a sequence that can be enumerated only once.
-        new ValueCheck(Contracts).Find(value, typeof(T), TypeNames.Of(typeof(T)))?.Throw(typeof(T));
+        new ValueCheck(Contracts).Find(value, bytes, typeof(T), TypeNames.Of(typeof(T)))?.Throw(typeof(T));
         return bytes;
     }
 

@@ -38,6 +38,8 @@ public sealed class JsonValueSerializerSpec
         AssertRefused(new HashSet<string>(StringComparer.OrdinalIgnoreCase) { "Tea" }, "has a comparer");
         AssertRefused(new[] { new SortedSet<int>(Comparer<int>.Create((a, b) => b - a)) }, "has a comparer");
         AssertRefused(new Catalog(new(StringComparer.OrdinalIgnoreCase)), "Catalog.Prices has a comparer");
+        AssertRefused<IReadOnlyDictionary<string, int>>(
+            new Dictionary<string, int>(StringComparer.OrdinalIgnoreCase).AsReadOnly(), "has a comparer");
         AssertUnchanged(new Catalog(new(StringComparer.Ordinal) { ["Tea"] = 3 }));
         AssertUnchanged(new SortedSet<string> { "tea" });
     }
@@ -116,6 +118,58 @@ public sealed class JsonValueSerializerSpec
         AssertRefused(counter, "Tally._count is not stored");
         AssertRefused(new Box<StringBuilder>(new("text")), "StringBuilder.");
         AssertRefused<List<int>>(new Page(), "Page.Total");
+    }
+
+    [Fact]
+    public void A_member_that_a_constructor_or_a_setter_would_change_is_refused()
+    {
+        AssertRefused(new Price(100), "Price.Amount would be read with another value");
+        AssertRefused(new Undo(new([1, 2, 3])), "Undo.Steps would be read with another value");
+        AssertRefused(new Player { MaxHealth = 150, Health = 120 }, "Player.Health would be read with another value");
+        AssertRefused(new Period { To = 2, From = 1 }, "cannot be read back (It ends earlier)");
+        AssertUnchanged(new Player { Health = 80 });
+    }
+
+    [Fact]
+    public void A_changed_member_is_found_in_any_collection()
+    {
+        AssertRefused(new List<Price> { new(100) }, "Price.Amount");
+        AssertRefused(new HashSet<Price> { new(100) }, "Price.Amount");
+        AssertRefused(new Dictionary<int, Price> { [1] = new(100) }, "Price.Amount");
+        AssertRefused(Enumerable.Range(1, 2).Where(amount => amount > 0).Select(amount => new Price(amount)), "Price.Amount");
+    }
+
+    [Fact]
+    public void A_member_that_is_left_out_is_refused_if_it_has_another_initial_value()
+    {
+        AssertRefused(new Preferences { IsEnabled = false }, "Preferences.IsEnabled would be read with another value");
+        AssertRefused(new Preferences { Role = null }, "Preferences.Role would be read with another value");
+        AssertUnchanged(new Preferences { Others = [] });
+    }
+
+    [Fact]
+    public void A_collection_class_is_refused_if_it_would_lose_a_member_without_a_setter()
+    {
+        AssertRefused(new CountedPage(57), "belongs to a collection");
+        AssertRefused<IReadOnlyList<int>>(new CountedPage(57), "CountedPage.Total belongs to a collection");
+        AssertUnchanged(new CountedPage { 1, 2 });
+    }
+
+    [Fact]
+    public void A_copy_may_differ_in_what_is_no_part_of_the_value()
+    {
+        var players = Enumerable.Range(1, 50).Select(health => new Player { Health = health }).ToList();
+        Assert.Equal(50, Copy(players.ToImmutableHashSet()).Count);
+        Assert.Equal(50, Copy(new ConcurrentDictionary<int, Player>(players.ToDictionary(one => 97 * one.Health))).Count);
+        Assert.Equal(50, Copy(Drain(new Queue<Player>(players))).Count());
+        AssertUnchanged(new Box<byte[]>([1, 2]));
+        AssertUnchanged(new Box<JsonElement?>(JsonElement.Parse("""{ "a": [1] }""")));
+        Assert.Equal("\uFFFD", Copy(new Box<string>("\uD800")).Content);
+
+        static IEnumerable<Player> Drain(Queue<Player> queue)
+        {
+            while (queue.TryDequeue(out var next)) yield return next;
+        }
     }
 
     [Fact]

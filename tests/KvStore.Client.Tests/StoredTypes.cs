@@ -1,3 +1,4 @@
+using System.Text.Json;
 using System.Text.Json.Serialization;
 
 namespace KvStore.Client.Tests;
@@ -125,6 +126,51 @@ internal static partial class StoredTypes
     internal sealed class Page : List<int>
     {
         public int Total { get; set; }
+    }
+
+    internal sealed class CountedPage : List<int>
+    {
+        public CountedPage() => Total = 0;
+
+        public CountedPage(int total) => Total = total;
+
+        public int Total { get; }
+    }
+
+    internal sealed class Price(decimal amount)
+    {
+        public decimal Amount { get; } = amount * 1.2m;
+    }
+
+    internal sealed class Undo(Stack<int> steps)
+    {
+        public Stack<int> Steps { get; } = new(steps);
+    }
+
+    internal sealed class Player
+    {
+        public int Health { get; set => field = Math.Min(value, MaxHealth); }
+
+        public int MaxHealth { get; set; } = 100;
+    }
+
+    internal sealed class Period
+    {
+        public int From { get; set => field = value <= To ? value : throw new ArgumentException("It ends earlier."); }
+
+        public int To { get; set; }
+    }
+
+    internal sealed class Preferences
+    {
+        [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+        public bool IsEnabled { get; set; } = true;
+
+        [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+        public string? Role { get; set; } = "member";
+
+        [JsonExtensionData]
+        public Dictionary<string, JsonElement>? Others { get; set; }
     }
 
     internal sealed class Link

@@ -12,6 +12,7 @@ internal static class CollectionComparers
     public static object? CustomOf(object? collection)
     {
         if (collection is null || Sources.GetOrAdd(collection.GetType(), SourceOf) is not { } source) return null;
+        if (source.IsWrapper) return CustomOf(source.Property.GetValue(collection));
         var comparer = source.Property.GetValue(collection);
         var isOrdinalEquality = source.Default is EqualityComparer<string> && StringComparer.Ordinal.Equals(comparer);
         return isOrdinalEquality || Equals(comparer, source.Default) ? null : comparer;
@@ -25,6 +26,11 @@ internal static class CollectionComparers
     private static Source? SourceOf(Type collection)
     {
         if (collection.Namespace?.StartsWith("System.Collections", StringComparison.Ordinal) != true) return null;
+
+        // ReadOnlyDictionary and ReadOnlySet expose the collection that they wrap to their derived classes.
+        const BindingFlags Protected = BindingFlags.Instance | BindingFlags.NonPublic;
+        if ((collection.GetProperty("Dictionary", Protected) ?? collection.GetProperty("Set", Protected)) is { } wrapped)
+            return new Source(wrapped, Default: null) { IsWrapper = true };
         var property = collection.GetProperty("Comparer") ?? collection.GetProperty("KeyComparer");
         if (property?.PropertyType.GenericTypeArguments is not [var key]) return null;
         var sorts = property.PropertyType.GetGenericTypeDefinition() == typeof(IComparer<>);
@@ -32,5 +38,9 @@ internal static class CollectionComparers
         return new Source(property, defaults.GetProperty(nameof(Comparer<>.Default))?.GetValue(null));
     }
 
-    private sealed record Source(PropertyInfo Property, object? Default);
+    private sealed record Source(PropertyInfo Property, object? Default)
+    {
+        /// <summary>Whether the property returns another collection instead of a comparer.</summary>
+        public bool IsWrapper { get; init; }
+    }
 }

@@ -1,6 +1,5 @@
 using System.Collections.Immutable;
 using System.Reflection;
-using System.Runtime.CompilerServices;
 using System.Text.Json;
 using System.Text.Json.Serialization.Metadata;
 
@@ -13,18 +12,6 @@ namespace KvStore.Client.Values;
 internal sealed class ContractCheck(JsonContracts contracts)
 {
     private readonly HashSet<Type> _visited = [];
-
-    /// <summary>Returns a property or field that a collection class adds to its items, which a JSON array cannot hold.</summary>
-    public static Loss? FindBesideItems(Type collection)
-    {
-        var extra = HiddenState.MembersOf(collection)
-            .FirstOrDefault(member => IsOwnData(member) && !HiddenState.IsIgnored(member));
-        return extra is null
-            ? null
-            : new Loss(
-                TypeNames.Of(extra), "belongs to a collection, of which only the items are stored",
-                "Make the collection a property of a class");
-    }
 
     /// <param name="type">The declared type.</param>
     /// <param name="member">The member that has this type, or whose items have it.</param>
@@ -46,18 +33,6 @@ internal sealed class ContractCheck(JsonContracts contracts)
             { Kind: JsonTypeInfoKind.Object, ElementType: { } wrapped } => Find(wrapped, member), // such as an F# option
             { Kind: JsonTypeInfoKind.Object } => FindInObject(contract, member) ?? FindInDerived(contract, member),
             _ => FindInCollection(contract, member),
-        };
-    }
-
-    private static bool IsOwnData(MemberInfo member)
-    {
-        var isOfFramework = $"{member.DeclaringType!.Namespace}.".StartsWith("System.", StringComparison.Ordinal);
-        var isIterator = member.DeclaringType.IsDefined(typeof(CompilerGeneratedAttribute));
-        return !isOfFramework && !isIterator && member switch
-        {
-            FieldInfo one => one.IsPublic,
-            PropertyInfo { GetMethod.IsPublic: true, CanWrite: true } one => GetterField.Of(one) is { IsReturned: true },
-            _ => false,
         };
     }
 
@@ -100,13 +75,12 @@ internal sealed class ContractCheck(JsonContracts contracts)
     private Loss? FindInObject(JsonTypeInfo contract, string member)
     {
         if (FindInConstructor(contract, member) is { } loss) return loss;
-        var restored = contract.Properties.Where(MemberSetters.IsRestored).ToList();
-        var hasOnlyHiddenState = restored.Count == 0 && contract.Type.IsValueType;
+        var hasOnlyHiddenState = contract.Type.IsValueType && !contract.Properties.Any(MemberSetters.IsRestored);
         if (hasOnlyHiddenState && contracts.HiddenStateOf(contract).Fields is [var first, ..])
             return new Loss(
                 member, $"keeps its data in {TypeNames.Of(first)}, which is not stored", "Give its type a JsonConverter");
-        return restored.Where(property => property.CustomConverter is null)
-            .Select(property => Find(property.PropertyType, TypeNames.Of(property)))
+        return contracts.CheckedMembersOf(contract)
+            .Select(stored => Find(stored.Property.PropertyType, stored.Name))
             .FirstOrDefault(found => found is not null);
     }
 
@@ -126,7 +100,7 @@ internal sealed class ContractCheck(JsonContracts contracts)
             return new Loss(
                 member, $"has keys of the type {TypeNames.Of(key)}, which JSON cannot restore",
                 "Use strings, numbers, enums or GUIDs as keys");
-        return FindBesideItems(contract.Type) ?? Find(contract.ElementType!, member);
+        return CollectionClass.Of(contract.Type).Settable ?? Find(contract.ElementType!, member);
     }
 
     private bool IsKeyType(Type key) => key != typeof(object) && contracts.For(key).Kind == JsonTypeInfoKind.None;

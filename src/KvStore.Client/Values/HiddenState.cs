@@ -8,7 +8,7 @@ namespace KvStore.Client.Values;
 
 /// <summary>
 /// The fields of a type that no stored member returns directly. Such a field may be set by a constructor or a setter, or may be
-/// lost. Only a value shows which, so it is read back and compared before it is written. Immutable.
+/// lost. Only the comparison of a value with its copy shows which. Immutable.
 /// </summary>
 internal sealed class HiddenState
 {
@@ -20,14 +20,19 @@ internal sealed class HiddenState
     public HiddenState(JsonTypeInfo contract)
     {
         _contract = contract;
-        var stored = contract.Properties.Where(IsStoredDirectly).Select(GetterField.Of);
-        var ignored = MembersOf(contract.Type).Where(IsIgnored).Select(GetterField.Of)
-            .Where(source => source is { IsReturned: true } or { IsCache: true });
-        var known = stored.Concat(ignored).ToList();
-        Fields = [.. FieldsOf(contract.Type).Where(one => IsData(one.FieldType) && !known.Exists(source => source!.Is(one)))];
+        Fields = [.. DataFieldsOf(contract.Type, contract.Properties.Where(IsStoredDirectly).Select(GetterField.Of))];
     }
 
     public IReadOnlyList<FieldInfo> Fields { get; }
+
+    /// <summary>Returns the fields of a type that hold data, except for ignored ones and those of the stored members.</summary>
+    public static IEnumerable<FieldInfo> DataFieldsOf(Type type, IEnumerable<GetterField?> stored)
+    {
+        var ignored = MembersOf(type).Where(IsIgnored).Select(GetterField.Of)
+            .Where(source => source is { IsReturned: true } or { IsCache: true });
+        var known = stored.Concat(ignored).ToList();
+        return FieldsOf(type).Where(one => IsData(one.FieldType) && !known.Exists(source => source!.Is(one)));
+    }
 
     /// <summary>Returns the members of a type and of its base types, including private ones.</summary>
     public static IEnumerable<MemberInfo> MembersOf(Type? type) =>
@@ -37,16 +42,22 @@ internal sealed class HiddenState
         member.GetCustomAttribute<JsonIgnoreAttribute>() is { Condition: JsonIgnoreCondition.Always }
         || member.IsDefined(typeof(NonSerializedAttribute));
 
-    /// <summary>Returns a field that differs after the value has been written and read, or null.</summary>
-    public FieldInfo? FindLost(object value)
+    /// <summary>Returns one of these fields that differs between two objects of one type, or null.</summary>
+    public static FieldInfo? FindUnequal(IReadOnlyList<FieldInfo> fields, object value, object copy)
     {
-        if (Fields.Count == 0) return null;
-        var copy = JsonSerializer.Deserialize(JsonSerializer.SerializeToUtf8Bytes(value, _contract), _contract);
+        if (fields.Count == 0) return null;
+        var compared = new HashSet<object>(ReferenceEqualityComparer.Instance) { value };
+        return fields.FirstOrDefault(one => !AreEqual(one.GetValue(value), one.GetValue(copy), compared));
+    }
+
+    /// <summary>Returns a field that differs between a value and the copy that was read back, or null.</summary>
+    public FieldInfo? FindLost(object value, object copy)
+    {
+        if (FindUnequal(Fields, value, copy) is null) return null;
 
         // Writing the original has filled the caches of its getters.
         JsonSerializer.SerializeToUtf8Bytes(copy, _contract);
-        var compared = new HashSet<object>(ReferenceEqualityComparer.Instance) { value };
-        return Fields.FirstOrDefault(one => !AreEqual(one.GetValue(value), one.GetValue(copy), compared));
+        return FindUnequal(Fields, value, copy);
     }
 
     private static IEnumerable<FieldInfo> FieldsOf(Type type) => MembersOf(type).OfType<FieldInfo>();

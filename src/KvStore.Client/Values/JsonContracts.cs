@@ -15,6 +15,7 @@ internal sealed class JsonContracts
 
     private readonly ConcurrentDictionary<Type, Loss?> _losses = [];
     private readonly ConcurrentDictionary<Type, HiddenState> _hidden = [];
+    private readonly ConcurrentDictionary<Type, (JsonPropertyInfo Property, string Name)[]> _members = [];
 
     private JsonContracts(JsonSerializerOptions given)
     {
@@ -38,6 +39,16 @@ internal sealed class JsonContracts
     /// <summary>Returns what no value of a type would keep, or null.</summary>
     public Loss? LossOf(Type type) =>
         _losses.GetOrAdd(type, static (type, self) => new ContractCheck(self).Find(type, TypeNames.Of(type)), this);
+
+    /// <summary>Returns the members that are written and read. Those with a converter are trusted, and left out.</summary>
+    public (JsonPropertyInfo Property, string Name)[] CheckedMembersOf(JsonTypeInfo contract) => _members.GetOrAdd(
+        contract.Type,
+        static (_, contract) =>
+        [
+            .. contract.Properties.Where(property => MemberSetters.IsRestored(property) && property.CustomConverter is null)
+                .Select(property => (property, TypeNames.Of(property))),
+        ],
+        contract);
 
     public HiddenState HiddenStateOf(JsonTypeInfo contract) =>
         _hidden.GetOrAdd(contract.Type, static (_, contract) => new HiddenState(contract), contract);

@@ -1,61 +1,89 @@
 using System.Collections;
-using System.Collections.Concurrent;
+using System.Reflection;
 using System.Text.Json;
+using System.Text.Json.Nodes;
 using System.Text.Json.Serialization.Metadata;
 
 namespace KvStore.Client.Values;
 
 /// <summary>
-/// Searches a value whose type has passed the <see cref="ContractCheck"/> for what a read would not return: an object of
-/// another type than the declared one, a comparer, or <see cref="HiddenState"/>. Used for one search; not thread-safe.
+/// Reads back a value whose type has passed the <see cref="ContractCheck"/>, and searches for a difference between the two: an
+/// object of another type, a comparer, <see cref="HiddenState"/>, or a member that a constructor or a setter has changed. Used
+/// for one search; not thread-safe.
 /// </summary>
 internal sealed class ValueCheck(JsonContracts contracts)
 {
-    private static readonly ConcurrentDictionary<Type, Loss?> BesideItems = [];
-
     /// <summary>The objects that contain the present one. Options with a reference handler allow cycles.</summary>
     private HashSet<object> Ancestors => field ??= new(ReferenceEqualityComparer.Instance);
 
     /// <param name="value">The value.</param>
+    /// <param name="json">The value as it will be stored.</param>
     /// <param name="declared">The type as which it will be read.</param>
     /// <param name="member">The member that holds it.</param>
-    /// <param name="keepsComparer">Whether the member's owner is known to restore the comparer of this collection.</param>
-    public Loss? Find(object? value, Type declared, string member, bool keepsComparer = false)
+    public Loss? Find(object? value, byte[] json, Type declared, string member)
     {
-        if (value is null) return null;
-        var contract = contracts.For(declared);
-        if (contract.Kind == JsonTypeInfoKind.None) return FindInUntyped(value, contract, member);
-        if (!keepsComparer && CollectionComparers.CustomOf(value) is not null)
+        object? copy;
+        try
+        {
+            copy = JsonSerializer.Deserialize(json, declared, contracts.Options);
+        }
+        catch (Exception failure) when (failure is not OutOfMemoryException)
+        {
+            // Comparing the value with itself still finds a member of the wrong type, which is the more helpful cause.
+            return Compare(value, value, declared, member)
+                ?? new Loss(member, $"cannot be read back ({failure.Message.TrimEnd('.')})", "Let its type accept this value");
+        }
+        return Compare(value, copy, declared, member);
+    }
+
+    private static bool HasOwnConverter(JsonTypeInfo contract) =>
+        contract.Converter.GetType().Assembly != typeof(JsonSerializer).Assembly;
+
+    private static Loss? CompareScalars(object value, object? copy, JsonTypeInfo contract, string member)
+    {
+        if (HasOwnConverter(contract)) return null;
+        if (contract.Type == typeof(object) && value is not (JsonElement or JsonNode))
             return new Loss(
-                member, "has a comparer, and would be read with the default one",
-                "Let the class create the collection, in a property without a setter");
+                member, $"holds a {TypeNames.Of(value.GetType())} as an object, which would be read as a JsonElement",
+                "Declare it with its own type or as a JsonElement");
+        if (value.Equals(copy)) return null;
+
+        // Types such as byte[] and JsonElement do not compare their contents.
+        var written = JsonSerializer.SerializeToUtf8Bytes(value, contract);
+        var read = copy is null ? "null"u8 : JsonSerializer.SerializeToUtf8Bytes(copy, contract);
+        return read.SequenceEqual(written) ? null : Changed(member);
+    }
+
+    private static Loss Changed(string member) => new(
+        member, "would be read with another value",
+        "Let constructors and setters keep the values that they get, and store the member even if it is null or a default");
+
+    private static Loss NotStored(FieldInfo lost) =>
+        new(TypeNames.Of(lost), "is not stored, and would be read with another value", "Mark it with [JsonInclude]");
+
+    private static Loss Unlisted(Type actual, Type declared, string member) => new(
+        member, $"holds a {TypeNames.Of(actual)}, which would be read as a {TypeNames.Of(declared)}",
+        $"Add [JsonDerivedType(typeof({TypeNames.Of(actual)}), \"NAME\")] to {TypeNames.Of(declared)}");
+
+    private Loss? Compare(object? value, object? copy, Type declared, string member)
+    {
+        var contract = contracts.For(declared);
+        if (value is null) return copy is null || HasOwnConverter(contract) ? null : Changed(member);
+        if (contract.Kind == JsonTypeInfoKind.None) return CompareScalars(value, copy, contract, member);
+        if (copy is null) return Changed(member);
         if (!Ancestors.Add(value)) return null;
         var loss = contract.Kind == JsonTypeInfoKind.Object
-            ? FindInObject(value, contract, member)
-            : FindInCollection(value, contract, member);
+            ? CompareObjects(value, copy, contract, member)
+            : CompareCollections(value, copy, contract, member);
         Ancestors.Remove(value);
         return loss;
     }
 
-    private static Loss? FindInUntyped(object value, JsonTypeInfo contract, string member)
-    {
-        var hasOwnConverter = contract.Converter.GetType().Assembly != typeof(JsonSerializer).Assembly;
-        var isReadAsWritten = value is JsonElement or System.Text.Json.Nodes.JsonNode;
-        return contract.Type != typeof(object) || hasOwnConverter || isReadAsWritten
-            ? null
-            : new Loss(
-                member, $"holds a {TypeNames.Of(value.GetType())} as an object, which would be read as a JsonElement",
-                "Declare it with its own type or as a JsonElement");
-    }
+    /// <summary>Checks a part of a value whose counterpart in the copy is not known.</summary>
+    private Loss? FindAlone(object? value, Type declared, string member) =>
+        Find(value, JsonSerializer.SerializeToUtf8Bytes(value, declared, contracts.Options), declared, member);
 
-    private static IEnumerable ItemsOf(IEnumerable collection, JsonTypeInfo contract) =>
-        contract.Kind != JsonTypeInfoKind.Dictionary ? collection
-        : collection is IDictionary dictionary ? dictionary.Values
-        : collection.Cast<object>().Select(pair => pair.GetType().GetProperty(nameof(DictionaryEntry.Value))!.GetValue(pair));
-
-    private bool NeedsCheck(Type type) => type == typeof(object) || contracts.For(type).Kind != JsonTypeInfoKind.None;
-
-    private Loss? FindInObject(object value, JsonTypeInfo contract, string member)
+    private Loss? CompareObjects(object value, object copy, JsonTypeInfo contract, string member)
     {
         var isWrapper = contract.ElementType is not null;
         if (isWrapper) return null;
@@ -67,38 +95,36 @@ internal sealed class ValueCheck(JsonContracts contracts)
             if (isListed != true) return Unlisted(actual, contract.Type, member);
             contract = contracts.For(actual);
         }
-        foreach (var property in contract.Properties)
+        if (copy.GetType() != actual) return Changed(member);
+        foreach (var (property, name) in contracts.CheckedMembersOf(contract))
         {
-            var isChecked = MemberSetters.IsRestored(property) && property.CustomConverter is null
-                && NeedsCheck(property.PropertyType);
-            if (!isChecked) continue;
             var held = property.Get!(value);
-            var keepsComparer = CollectionComparers.CustomOf(held) is { } comparer
-                && CollectionComparers.AreAlike(comparer, ComparerAfterRead(value, contract, property));
-            if (Find(held, property.PropertyType, TypeNames.Of(property), keepsComparer) is { } loss) return loss;
+
+            // A read creates the dictionary of extension data only if it has entries.
+            var loss = property.IsExtensionData
+                ? FindAlone(held, property.PropertyType, name)
+                : Compare(held, property.Get(copy), property.PropertyType, name);
+            if (loss is not null) return loss;
         }
-        return contracts.HiddenStateOf(contract).FindLost(value) is { } lost
-            ? new Loss(TypeNames.Of(lost), "is not stored, and would be read with another value", "Mark it with [JsonInclude]")
-            : null;
+        return contracts.HiddenStateOf(contract).FindLost(value, copy) is { } lost ? NotStored(lost) : null;
     }
 
-    private static object? ComparerAfterRead(object owner, JsonTypeInfo contract, JsonPropertyInfo property)
+    private Loss? CompareCollections(object value, object copy, JsonTypeInfo contract, string member)
     {
-        var copy = JsonSerializer.Deserialize(JsonSerializer.SerializeToUtf8Bytes(owner, contract), contract)!;
-        return CollectionComparers.CustomOf(property.Get!(copy));
-    }
-
-    private static Loss Unlisted(Type actual, Type declared, string member) => new(
-        member, $"holds a {TypeNames.Of(actual)}, which would be read as a {TypeNames.Of(declared)}",
-        $"Add [JsonDerivedType(typeof({TypeNames.Of(actual)}), \"NAME\")] to {TypeNames.Of(declared)}");
-
-    private Loss? FindInCollection(object value, JsonTypeInfo contract, string member)
-    {
-        if (BesideItems.GetOrAdd(value.GetType(), ContractCheck.FindBesideItems) is { } beside) return beside;
-        if (value is not IEnumerable collection || !NeedsCheck(contract.ElementType!)) return null;
-        foreach (var item in ItemsOf(collection, contract))
+        if (CollectionComparers.CustomOf(value) is { } comparer
+            && !CollectionComparers.AreAlike(comparer, CollectionComparers.CustomOf(copy)))
+            return new Loss(
+                member, "has a comparer, and would be read with the default one",
+                "Let the class create the collection, in a property without a setter");
+        if (CollectionClass.Of(value.GetType()).FindLost(value, copy) is { } beside) return beside;
+        if (value is not IEnumerable items || copy is not IEnumerable copies) return null;
+        var pairs = CollectionItems.Pair(items, copies, isDictionary: contract.Kind == JsonTypeInfoKind.Dictionary);
+        if (pairs is null) return Changed(member);
+        var type = contract.ElementType!;
+        foreach (var (item, counterpart, isPaired) in pairs)
         {
-            if (Find(item, contract.ElementType!, member) is { } loss) return loss;
+            var loss = isPaired ? Compare(item, counterpart, type, member) : FindAlone(item, type, member);
+            if (loss is not null) return loss;
         }
         return null;
     }
