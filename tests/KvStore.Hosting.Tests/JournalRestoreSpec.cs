@@ -192,8 +192,10 @@ public sealed class JournalRestoreSpec : IAsyncLifetime
 
         await Kv(restore, 1, "kv bucket empty projection-count");
         await Kv($"{restore} --replace", 1, "kv bucket empty projection-count");
-        await Kv($"{restore} --replace --match *", 1, "kv bucket empty projection-count");
+        await Kv($"{restore} --replace --match ev*", 1, "only be restored together");
         await Kv("bucket empty projection-count --yes", 0, "");
+        await Kv($"{restore} --match ev*", 1, "only be restored together");
+        await Kv($"{restore} --match ev* --as copy", 0, "");
         await Kv(restore, 0, "");
 
         Assert.Null(await CatchUp(projection));
@@ -203,6 +205,7 @@ public sealed class JournalRestoreSpec : IAsyncLifetime
     [Theory]
     [InlineData("")]
     [InlineData(" --keep-existing")]
+    [InlineData(" --match ev*")]
     public async Task An_imported_projection_has_a_problem_until_it_is_rebuilt(string options)
     {
         await Group.Start();

@@ -35,11 +35,10 @@ internal sealed class ImportPlan(Stream file, ImportOptions options, ImportTarge
 {
     public const int MaxKeys = 500_000_000;
 
-    private static readonly Key PositionKey = Key.Of(ProjectionKeys.Position);
     private static readonly Key DefectKey = Key.Of(ProjectionKeys.Defect);
 
-    private static readonly byte[] ImportedDefect =
-        [.. "The keys were imported from an export, so they may lack the effects of events or include some twice."u8];
+    private static readonly ReadOnlyMemory<byte> ImportedDefect =
+        "Keys were imported, so they may lack the effects of events or include some twice."u8.ToArray();
 
     private readonly SortedSet<BucketName> _buckets = [];
     private readonly SortedSet<int> _databases = [];
@@ -263,17 +262,19 @@ internal sealed class ImportPlan(Stream file, ImportOptions options, ImportTarge
     private IEnumerable<FileRow> Rows(long now, ReadDiagnostics diagnostics)
     {
         var (openStreams, line) = (0, 0L);
+        var projections = new HashSet<BucketName>();
         foreach (var row in RowReader.Read(file, options.Reading, now, diagnostics))
         {
             line = row.Line;
             openStreams += row.Mark switch { StreamMark.First => 1, StreamMark.Last => -1, _ => 0 };
+            if (IsForProjection(row) && projections.Add(BucketOf(row)))
+            {
+                // The keys may be older or newer than the position, so the projection would skip events or handle them twice.
+                diagnostics.Note($"Bucket '{BucketOf(row)}' is a projection's, and the keys may not match its position. "
+                    + "The projection reports a problem until you rebuild it.");
+                yield return new FileRow(row.Bucket, DefectKey, ImportedDefect) { Line = row.Line };
+            }
             yield return row;
-            if (!IsProjectionPosition(row) || !IsWanted(row)) continue;
-
-            // The keys may be older or newer than this position, so the projection would skip events or handle them twice.
-            diagnostics.Note($"Bucket '{BucketOf(row)}' is a projection's, and an export is not of one moment. "
-                + "The projection reports a problem until you rebuild it.");
-            yield return new FileRow(row.Bucket, DefectKey, ImportedDefect) { Line = row.Line };
         }
         if (openStreams > 0 && !options.AllowsUnfinished && !diagnostics.IsFull)
             diagnostics.Mistake(
@@ -282,8 +283,8 @@ internal sealed class ImportPlan(Stream file, ImportOptions options, ImportTarge
                 + "Export again, or add --allow-unfinished to import it anyway.");
     }
 
-    private bool IsProjectionPosition(FileRow row) =>
-        row.Key == PositionKey && BucketOf(row).Value.StartsWith(ProjectionKeys.BucketPrefix, StringComparison.Ordinal);
+    private bool IsForProjection(FileRow row) =>
+        target.Bucket(BucketOf(row)) is { } bucket && ProjectionKeys.IsProjection(bucket.Name, bucket.IsStrong) && IsWanted(row);
 
     private string? MistakeAfter(List<FileRow> rows, long bytes, FileRow row)
     {
@@ -309,7 +310,7 @@ internal sealed class ImportPlan(Stream file, ImportOptions options, ImportTarge
     private bool IsJournalMarker(ImportEntry entry) =>
         entry.Rows[0].Key == JournalLayout.MarkerKey && target.Bucket(entry.Bucket) is { IsStrong: true };
 
-    private bool IsWanted(ImportEntry entry) => IsWanted(entry.Rows[0]);
+    private bool IsWanted(ImportEntry entry) => IsWanted(entry.Rows[0]) || entry.Rows[0].Value.Equals(ImportedDefect);
 
     private bool IsWanted(FileRow row) => options.Filter.Takes(row.Bucket ?? BucketName.Default) && options.Filter.Takes(row.Key);
 

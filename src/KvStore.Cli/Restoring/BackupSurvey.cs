@@ -2,7 +2,6 @@ using KvStore.Cli.Capacity;
 using KvStore.Core.Buckets;
 using KvStore.Core.Calls;
 using KvStore.Core.Identity;
-using KvStore.Core.Journals;
 using KvStore.Core.Objects;
 using KvStore.Tables.Catalogue;
 
@@ -14,8 +13,6 @@ namespace KvStore.Cli.Restoring;
 /// </summary>
 internal sealed class BackupSurvey(MergedBackup backup, RestoreSelection selection)
 {
-    private static readonly Key PositionKey = Key.Of(ProjectionKeys.Position);
-
     private readonly Dictionary<BucketName, (long Keys, long Bytes)> _sizes = [];
     private readonly Dictionary<BucketName, DataVolume> _volumes = [];
     private readonly Dictionary<CopyReader, string> _damage = [];
@@ -48,9 +45,6 @@ internal sealed class BackupSurvey(MergedBackup backup, RestoreSelection selecti
 
     /// <summary>The event journals, by bucket.</summary>
     public Dictionary<BucketName, SavedJournal> Journals { get; } = [];
-
-    /// <summary>The buckets whose selected keys include the position of a projection.</summary>
-    public HashSet<BucketName> Projections { get; } = [];
 
     public SavedTables Tables { get; } = new(backup, selection);
 
@@ -129,7 +123,6 @@ internal sealed class BackupSurvey(MergedBackup backup, RestoreSelection selecti
         {
             cancelled.ThrowIfCancellationRequested();
             _missing.Remove(key.Key);
-            if (key.Key == PositionKey) Projections.Add(bucket);
             if (SavedJournal.LayoutIn(key) is { } layout)
             {
                 if (selection.TakesEveryKey) JournalOf(bucket).Layout = layout;

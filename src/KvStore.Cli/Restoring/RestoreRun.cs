@@ -5,6 +5,7 @@ using KvStore.Cli.Nodes;
 using KvStore.Cli.Output;
 using KvStore.Core.Buckets;
 using KvStore.Core.Identity;
+using KvStore.Core.Journals;
 using KvStore.Core.Placement;
 using KvStore.Data.Backups;
 
@@ -212,7 +213,7 @@ internal sealed class RestoreRun(SavedCluster saved, TargetCluster target, Resto
     /// <summary>A restore deletes nothing, so what was written after the backup's time would be mixed with it.</summary>
     private async Task CheckEmpty(BackupSurvey survey, Ring ring)
     {
-        await CheckProjectionsAreEmpty(survey, ring);
+        await CheckProjections(ring);
         if (!request.NeedsEmptyTarget) return;
         foreach (var bucket in Selection.Buckets.Select(Selection.TargetOf).Where(name => ring.Buckets.Find(name) is not null))
         {
@@ -234,12 +235,21 @@ internal sealed class RestoreRun(SavedCluster saved, TargetCluster target, Resto
     }
 
     /// <summary>A projection's position and keys must be of one moment, or it would skip events or handle them twice.</summary>
-    private async Task CheckProjectionsAreEmpty(BackupSurvey survey, Ring ring)
+    private async Task CheckProjections(Ring ring)
     {
         // A full restore begins in an empty cluster, and later finds its own keys.
         if (Selection.IsWhole) return;
-        foreach (var bucket in survey.Projections.Select(Selection.TargetOf))
+        foreach (var source in Selection.BucketsOf(Manifest.Ring))
         {
+            var bucket = Selection.TargetOf(source.Name);
+            if (!ProjectionKeys.IsProjection(bucket, (ring.Buckets.Find(bucket) ?? source).IsStrong)) continue;
+            if (!Selection.TakesEveryKey)
+            {
+                throw new CliException(
+                    ExitCode.Failed,
+                    $"bucket '{bucket}' is a projection's, whose keys can only be restored together; nothing was changed. "
+                    + "Restore the whole bucket, or restore these keys beside it with --as NAME.");
+            }
             if (ring.Buckets.Find(bucket) is null || !await target.HasKeys(bucket, context.Cancelled)) continue;
             throw new CliException(
                 ExitCode.Failed,

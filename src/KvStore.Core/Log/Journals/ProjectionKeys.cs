@@ -1,3 +1,5 @@
+using KvStore.Core.Identity;
+
 namespace KvStore.Core.Journals;
 
 /// <summary>The names under which a projection keeps its own state, beside the keys that its handler writes.</summary>
@@ -15,4 +17,8 @@ internal static class ProjectionKeys
 
     /// <summary>The failure of the last step.</summary>
     public const string Problem = Prefix + "problem";
+
+    /// <summary>Whether a bucket has the name and the policy that a projection gives its own.</summary>
+    public static bool IsProjection(BucketName name, bool isStrong) =>
+        isStrong && name.Value.StartsWith(BucketPrefix, StringComparison.Ordinal);
 }
