@@ -5,7 +5,9 @@ using System.Drawing;
 using System.Numerics;
 using System.Text;
 using System.Text.Json;
+using System.Text.Json.Nodes;
 using System.Text.Json.Serialization;
+using Microsoft.FSharp.Core;
 using static KvStore.Client.Tests.StoredTypes;
 
 namespace KvStore.Client.Tests;
@@ -40,6 +42,8 @@ public sealed class JsonValueSerializerSpec
         AssertRefused(new Catalog(new(StringComparer.OrdinalIgnoreCase)), "Catalog.Prices has a comparer");
         AssertRefused<IReadOnlyDictionary<string, int>>(
             new Dictionary<string, int>(StringComparer.OrdinalIgnoreCase).AsReadOnly(), "has a comparer");
+        AssertRefused<Dictionary<string, string>>(new Headers(), "has a comparer");
+        AssertUnchanged(new Headers { ["Accept"] = "*" });
         AssertUnchanged(new Catalog(new(StringComparer.Ordinal) { ["Tea"] = 3 }));
         AssertUnchanged(new SortedSet<string> { "tea" });
     }
@@ -137,6 +141,48 @@ public sealed class JsonValueSerializerSpec
         AssertRefused(new HashSet<Price> { new(100) }, "Price.Amount");
         AssertRefused(new Dictionary<int, Price> { [1] = new(100) }, "Price.Amount");
         AssertRefused(Enumerable.Range(1, 2).Where(amount => amount > 0).Select(amount => new Price(amount)), "Price.Amount");
+        AssertRefused(new ReadOnlyMemory<Price>([new(100)]), "Price.Amount");
+    }
+
+    [Fact]
+    public void Items_and_keys_that_their_owner_would_change_are_refused()
+    {
+        AssertRefused(new Scopes(["read"], [], []), "Scopes.Query");
+        AssertRefused(new Scopes([], ["read"], []), "Scopes.Set");
+        AssertRefused(new Scopes([], [], new() { ["read"] = 1 }), "Scopes.Keys");
+        AssertRefused(new Preferences { Others = new() { ["role"] = JsonElement.Parse("null") } }, "Preferences.");
+    }
+
+    [Fact]
+    public void A_lazy_field_is_refused_only_if_it_holds_data_of_its_own()
+    {
+        var letter = new Letter();
+        AssertUnchanged(letter);
+        letter.Text = "tea";
+        Assert.Equal(3, letter.Measure());
+        AssertUnchanged(letter);
+
+        letter.WriteDraft("coffee");
+        AssertRefused(letter, "Letter._draft is not stored");
+        Assert.Equal("coffee", letter.ReadDraft());
+        AssertRefused(letter, "Letter._draft is not stored");
+    }
+
+    [Fact]
+    public void The_value_of_an_option_is_checked()
+    {
+        AssertRefused(FSharpOption<Animal>.Some(new Dog("Rex", "pug")), "holds a Dog");
+        AssertRefused(FSharpValueOption<Price>.Some(new Price(100)), "Price.Amount");
+        AssertUnchanged(new Box<FSharpOption<int>>(FSharpOption<int>.Some(0)));
+        AssertUnchanged(new Box<FSharpValueOption<int>>(FSharpValueOption<int>.Some(0)));
+        AssertUnchanged(new Box<FSharpValueOption<int>>(FSharpValueOption<int>.None));
+    }
+
+    [Fact]
+    public void A_JSON_object_that_the_options_cannot_read_is_refused()
+    {
+        AssertRefused(JsonNode.Parse("""[{ "id": 1, "ID": 2 }]"""), "differ only in case");
+        AssertUnchanged(JsonNode.Parse("""[{ "id": 1 }, { "ID": 2 }]"""));
     }
 
     [Fact]

@@ -173,6 +173,35 @@ internal static partial class StoredTypes
         public Dictionary<string, JsonElement>? Others { get; set; }
     }
 
+    internal sealed class Scopes(IEnumerable<string> query, HashSet<string> set, Dictionary<string, int> keys)
+    {
+        public IEnumerable<string> Query { get; } = query.Select(Prefixed);
+
+        public HashSet<string> Set { get; } = [.. set.Select(Prefixed)];
+
+        public Dictionary<string, int> Keys { get; } = keys.ToDictionary(entry => Prefixed(entry.Key), entry => entry.Value);
+
+        private static string Prefixed(string name) => $"app:{name}";
+    }
+
+    internal sealed class Headers() : Dictionary<string, string>(StringComparer.OrdinalIgnoreCase);
+
+    internal sealed class Letter
+    {
+        private readonly Lazy<int> _length;
+        private Lazy<string> _draft = new(() => "");
+
+        public Letter() => _length = new Lazy<int>(() => Text.Length);
+
+        public string Text { get; set; } = "";
+
+        public int Measure() => _length.Value;
+
+        public string ReadDraft() => _draft.Value;
+
+        public void WriteDraft(string text) => _draft = new Lazy<string>(() => text);
+    }
+
     internal sealed class Link
     {
         public Link? Next { get; set; }

@@ -8,8 +8,18 @@ internal static class CollectionComparers
 {
     private static readonly ConcurrentDictionary<Type, Source?> Sources = [];
 
+    /// <summary>Whether two collections compare their items in the same way.</summary>
+    public static bool AreAlike(object collection, object copy)
+    {
+        var comparer = CustomOf(collection);
+        var other = CustomOf(copy);
+
+        // A constructor may create a new comparer each time, and few comparers override Equals.
+        return Equals(comparer, other) || (comparer is not StringComparer && comparer?.GetType() == other?.GetType());
+    }
+
     /// <summary>Returns a collection's comparer, or null if it has none or behaves like one with the default.</summary>
-    public static object? CustomOf(object? collection)
+    private static object? CustomOf(object? collection)
     {
         if (collection is null || Sources.GetOrAdd(collection.GetType(), SourceOf) is not { } source) return null;
         if (source.IsWrapper) return CustomOf(source.Property.GetValue(collection));
@@ -18,14 +28,11 @@ internal static class CollectionComparers
         return isOrdinalEquality || Equals(comparer, source.Default) ? null : comparer;
     }
 
-    /// <summary>A constructor may create a new comparer each time, and few comparers override Equals.</summary>
-    public static bool AreAlike(object comparer, object? other) =>
-        comparer.Equals(other) || (comparer is not StringComparer && comparer.GetType() == other?.GetType());
-
-    /// <summary>A class of the application has none, because its own constructor chooses the comparer.</summary>
+    /// <summary>A class of the application has the comparer of the framework's class from which it derives.</summary>
     private static Source? SourceOf(Type collection)
     {
-        if (collection.Namespace?.StartsWith("System.Collections", StringComparison.Ordinal) != true) return null;
+        if (collection.Namespace?.StartsWith("System.Collections", StringComparison.Ordinal) != true)
+            return collection.BaseType is { } parent ? SourceOf(parent) : null;
 
         // ReadOnlyDictionary and ReadOnlySet expose the collection that they wrap to their derived classes.
         const BindingFlags Protected = BindingFlags.Instance | BindingFlags.NonPublic;

@@ -1,40 +1,66 @@
 using System.Collections;
+using System.Text.Json;
+using System.Text.Json.Serialization.Metadata;
 
 namespace KvStore.Client.Values;
 
-/// <summary>An item of a collection, and its counterpart in the collection that was read back, if that is known.</summary>
-internal readonly record struct PairedItem(object? Item, object? Counterpart, bool IsPaired);
+/// <summary>An item, a key or a value of a collection, and its counterpart in the collection that was read back.</summary>
+internal readonly record struct PairedItem(object? Item, object? Counterpart, Type Declared);
 
-/// <summary>Matches the items of a collection with those of its copy.</summary>
+/// <summary>Matches the items of a collection with those of its copy, which may have them in another order.</summary>
 internal static class CollectionItems
 {
-    /// <summary>Returns the items, or the values of a dictionary. Returns null if the copy has another number of them.</summary>
-    public static IEnumerable<PairedItem>? Pair(IEnumerable original, IEnumerable copy, bool isDictionary)
+    /// <summary>Returns null if the copy has another number of items.</summary>
+    public static IEnumerable<PairedItem>? Pair(object original, object copy, JsonTypeInfo contract)
     {
-        var items = original.Cast<object?>().ToList();
-        var copies = copy.Cast<object?>().ToList();
-        var type = CollectionClass.Of(original.GetType());
+        var items = ItemsOf(original);
+        var copies = ItemsOf(copy);
 
-        // A query may yield other items each time, or none after it has been written.
-        if (type.IsCounted && items.Count != copies.Count) return null;
-        if (isDictionary) return PairByKey(items, copies);
-        if (type.IsCounted && !CollectionClass.Of(copy.GetType()).IsSet)
-            return items.Zip(copies, static (item, counterpart) => new PairedItem(item, counterpart, IsPaired: true));
-
-        // The order of a set may depend on hash codes, which can differ between an item and its copy.
-        var equal = copies.ToHashSet();
-        return items.Select(item =>
-        {
-            var isPaired = equal.TryGetValue(item, out var counterpart);
-            return new PairedItem(item, counterpart, isPaired);
-        });
+        // Writing has consumed a sequence that can be enumerated only once.
+        if (items.Count == 0 && !CollectionClass.Of(original.GetType()).IsCounted) return [];
+        if (items.Count != copies.Count) return null;
+        if (contract.Kind == JsonTypeInfoKind.Dictionary) return PairByKey(items, copies, contract);
+        if (CollectionClass.Of(copy.GetType()).IsSet) return PairByContent(items, copies, contract);
+        return items.Zip(copies, (item, counterpart) => new PairedItem(item, counterpart, contract.ElementType!));
     }
 
-    private static IEnumerable<PairedItem> PairByKey(List<object?> entries, List<object?> copies)
+    /// <summary><see cref="Memory{T}"/> and <see cref="ReadOnlyMemory{T}"/> cannot be enumerated.</summary>
+    private static List<object?> ItemsOf(object collection)
     {
-        var byKey = copies.Select(Split).ToLookup(static entry => entry.Key, static entry => entry.Value);
-        return entries.Select(Split)
-            .Select(entry => new PairedItem(entry.Value, byKey[entry.Key].FirstOrDefault(), byKey.Contains(entry.Key)));
+        var items = collection as IEnumerable
+            ?? (IEnumerable)collection.GetType().GetMethod(nameof(Memory<>.ToArray))!.Invoke(collection, parameters: null)!;
+        return [.. items.Cast<object?>()];
+    }
+
+    /// <summary>An item that matches no other is paired by its position, so that the comparison names the difference.</summary>
+    private static IEnumerable<PairedItem> PairByContent(List<object?> items, List<object?> copies, JsonTypeInfo contract)
+    {
+        var equal = copies.ToHashSet();
+        ILookup<string, object?>? byText = null;
+        foreach (var (index, item) in items.Index())
+        {
+            var isFound = equal.TryGetValue(item, out var counterpart);
+            if (!isFound)
+            {
+                byText ??= copies.ToLookup(TextOf);
+                counterpart = byText[TextOf(item)].FirstOrDefault(copies[index]);
+            }
+            yield return new PairedItem(item, counterpart, contract.ElementType!);
+        }
+
+        string TextOf(object? one) => JsonSerializer.Serialize(one, contract.ElementType!, contract.Options);
+    }
+
+    /// <inheritdoc cref="PairByContent"/>
+    private static IEnumerable<PairedItem> PairByKey(List<object?> entries, List<object?> copies, JsonTypeInfo contract)
+    {
+        var byKey = copies.Select(Split).ToLookup(static entry => entry.Key);
+        foreach (var (index, entry) in entries.Select(Split).Index())
+        {
+            var counterpart = byKey.Contains(entry.Key) ? byKey[entry.Key].First() : Split(copies[index]);
+            yield return new PairedItem(entry.Key, counterpart.Key, contract.KeyType!);
+            yield return new PairedItem(entry.Value, counterpart.Value, contract.ElementType!);
+        }
     }
 
     /// <summary>An entry is a <see cref="DictionaryEntry"/> or a <see cref="KeyValuePair{TKey, TValue}"/>.</summary>

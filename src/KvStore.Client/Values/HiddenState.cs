@@ -65,14 +65,29 @@ internal sealed class HiddenState
     private static bool IsStoredDirectly(JsonPropertyInfo property) => MemberSetters.IsRestored(property)
         && GetterField.Of(property) is { IsReturned: true } source && source.Field.FieldType == property.PropertyType;
 
-    /// <summary>Event handlers, locks and lazily computed values are no part of a value.</summary>
-    private static bool IsData(Type type) => !typeof(Delegate).IsAssignableFrom(type) && type != typeof(Lock)
-        && !(type.IsGenericType && type.GetGenericTypeDefinition() == typeof(Lazy<>));
+    /// <summary>Event handlers and locks are no part of a value.</summary>
+    private static bool IsData(Type type) => !typeof(Delegate).IsAssignableFrom(type) && type != typeof(Lock);
+
+    private static bool IsLazy(Type type) => type.IsGenericType && type.GetGenericTypeDefinition() == typeof(Lazy<>);
+
+    /// <summary>Does not compute the original's value, because the application may still change what it depends on.</summary>
+    private static bool AreEqualLazies(object original, object copy, HashSet<object> compared)
+    {
+        var type = original.GetType();
+        var value = type.GetProperty(nameof(Lazy<>.Value))!;
+        if (type.GetProperty(nameof(Lazy<>.IsValueCreated))!.GetValue(original) is true)
+            return AreEqual(value.GetValue(original), value.GetValue(copy), compared);
+        var factory = FieldsOf(type).Single(one => typeof(Delegate).IsAssignableFrom(one.FieldType));
+        var ours = (Delegate?)factory.GetValue(original);
+        var theirs = (Delegate?)factory.GetValue(copy);
+        return ours?.Method == theirs?.Method && AreEqual(ours?.Target, theirs?.Target, compared);
+    }
 
     private static bool AreEqual(object? original, object? copy, HashSet<object> compared)
     {
         if (Equals(original, copy)) return true;
         if (original is null || copy is null || original is string || original.GetType().IsPrimitive) return false;
+        if (IsLazy(original.GetType())) return original.GetType() == copy.GetType() && AreEqualLazies(original, copy, compared);
         var isCycle = !compared.Add(original);
         if (isCycle) return true;
         var areEqual = original is IEnumerable items && copy is IEnumerable others
@@ -86,6 +101,7 @@ internal sealed class HiddenState
 
     private static bool HaveEqualItems(IEnumerable original, IEnumerable copy, HashSet<object> compared)
     {
+        if (!CollectionComparers.AreAlike(original, copy)) return false;
         var items = original.Cast<object?>().ToList();
         var others = copy.Cast<object?>().ToList();
         return items.Count == others.Count && items.Zip(others).All(pair => AreEqual(pair.First, pair.Second, compared));

@@ -47,12 +47,24 @@ internal sealed class ValueCheck(JsonContracts contracts)
                 member, $"holds a {TypeNames.Of(value.GetType())} as an object, which would be read as a JsonElement",
                 "Declare it with its own type or as a JsonElement");
         if (value.Equals(copy)) return null;
+        if (contract.Options.PropertyNameCaseInsensitive && HasSimilarNames(value as JsonNode))
+            return new Loss(
+                member, "has names that differ only in case, which these JSON options cannot read into a JsonObject",
+                "Declare it as a JsonElement");
 
         // Types such as byte[] and JsonElement do not compare their contents.
         var written = JsonSerializer.SerializeToUtf8Bytes(value, contract);
         var read = copy is null ? "null"u8 : JsonSerializer.SerializeToUtf8Bytes(copy, contract);
         return read.SequenceEqual(written) ? null : Changed(member);
     }
+
+    private static bool HasSimilarNames(JsonNode? node) => node switch
+    {
+        JsonArray items => items.Any(HasSimilarNames),
+        JsonObject members => members.DistinctBy(one => one.Key, StringComparer.OrdinalIgnoreCase).Count() < members.Count
+            || members.Any(one => HasSimilarNames(one.Value)),
+        _ => false,
+    };
 
     private static Loss Changed(string member) => new(
         member, "would be read with another value",
@@ -79,14 +91,21 @@ internal sealed class ValueCheck(JsonContracts contracts)
         return loss;
     }
 
-    /// <summary>Checks a part of a value whose counterpart in the copy is not known.</summary>
-    private Loss? FindAlone(object? value, Type declared, string member) =>
-        Find(value, JsonSerializer.SerializeToUtf8Bytes(value, declared, contracts.Options), declared, member);
+    /// <summary>Compares F# options, which JSON stores as their values.</summary>
+    private Loss? CompareOptions(object value, object copy, Type wrapped, string member)
+    {
+        var content = value.GetType().GetProperty("Value")!;
+        if (IsNone(value) || IsNone(copy)) return IsNone(value) == IsNone(copy) ? null : Changed(member);
+        return Compare(content.GetValue(value), content.GetValue(copy), wrapped, member);
+
+        // The None of a reference type is null, and that of a value type is its default.
+        static bool IsNone(object option) =>
+            option.GetType().IsValueType && option.Equals(Activator.CreateInstance(option.GetType()));
+    }
 
     private Loss? CompareObjects(object value, object copy, JsonTypeInfo contract, string member)
     {
-        var isWrapper = contract.ElementType is not null;
-        if (isWrapper) return null;
+        if (contract.ElementType is { } wrapped) return CompareOptions(value, copy, wrapped, member);
         var actual = value.GetType();
         if (actual != contract.Type)
         {
@@ -101,30 +120,23 @@ internal sealed class ValueCheck(JsonContracts contracts)
             var held = property.Get!(value);
 
             // A read creates the dictionary of extension data only if it has entries.
-            var loss = property.IsExtensionData
-                ? FindAlone(held, property.PropertyType, name)
-                : Compare(held, property.Get(copy), property.PropertyType, name);
-            if (loss is not null) return loss;
+            if (property.IsExtensionData && held is IEnumerable entries && !entries.Cast<object>().Any()) continue;
+            if (Compare(held, property.Get(copy), property.PropertyType, name) is { } loss) return loss;
         }
         return contracts.HiddenStateOf(contract).FindLost(value, copy) is { } lost ? NotStored(lost) : null;
     }
 
     private Loss? CompareCollections(object value, object copy, JsonTypeInfo contract, string member)
     {
-        if (CollectionComparers.CustomOf(value) is { } comparer
-            && !CollectionComparers.AreAlike(comparer, CollectionComparers.CustomOf(copy)))
+        if (!CollectionComparers.AreAlike(value, copy))
             return new Loss(
-                member, "has a comparer, and would be read with the default one",
+                member, "has a comparer, and would be read with another one",
                 "Let the class create the collection, in a property without a setter");
         if (CollectionClass.Of(value.GetType()).FindLost(value, copy) is { } beside) return beside;
-        if (value is not IEnumerable items || copy is not IEnumerable copies) return null;
-        var pairs = CollectionItems.Pair(items, copies, isDictionary: contract.Kind == JsonTypeInfoKind.Dictionary);
-        if (pairs is null) return Changed(member);
-        var type = contract.ElementType!;
-        foreach (var (item, counterpart, isPaired) in pairs)
+        if (CollectionItems.Pair(value, copy, contract) is not { } pairs) return Changed(member);
+        foreach (var (item, counterpart, declared) in pairs)
         {
-            var loss = isPaired ? Compare(item, counterpart, type, member) : FindAlone(item, type, member);
-            if (loss is not null) return loss;
+            if (Compare(item, counterpart, declared, member) is { } loss) return loss;
         }
         return null;
     }
