@@ -12,8 +12,6 @@ internal sealed class StoredPages(LsmStore store, NodeId holder, PartitionId par
 {
     public NodeId Holder => holder;
 
-    public PageCache? Cache { get; init; }
-
     /// <summary>Called before a read that needs the disk.</summary>
     public Action? BeforeDiskRead { get; init; }
 

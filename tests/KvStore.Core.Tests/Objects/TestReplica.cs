@@ -32,10 +32,9 @@ internal sealed class TestReplica : IPageStore
     public TestReplica(TestReplicaSet all, NodeId node, ReplicaMeta meta, ReplicaOptions options)
     {
         (_all, Holder) = (all, node);
-        Decoded = new PageCache(all.CacheBytes);
         Replica = new Replica(Partition, meta with { Fence = Epoch }, stoppedCleanly: false, new HashTree(1), options)
         {
-            Pages = new CachedPages(this),
+            Pages = this,
             ReadCached = _ => _isUnreadable ? null : State,
         };
         Replica.Start(Effects);
@@ -50,9 +49,6 @@ internal sealed class TestReplica : IPageStore
     public List<ReplicaEffect> Effects { get; } = [];
 
     public Dictionary<long, byte[]> Pages { get; } = [];
-
-    /// <summary>Only the replica uses it. The test itself reads the <see cref="Pages"/>.</summary>
-    public PageCache Decoded { get; }
 
     public HashSet<long> PagesRead { get; } = [];
 
@@ -180,7 +176,6 @@ internal sealed class TestReplica : IPageStore
         if (effect is ReplicaEffect.Fetch fetch) Drive(fetch.Cells);
         if (effect is not ReplicaEffect.Store store) return;
         Write(store.Pages ?? new PageBatch());
-        AssertCached(store.Pages);
         (_isUnreadable, State) = (false, Travel(store.Set));
         Replica.OnStored(store.Ticket, Now, Effects);
     }
@@ -219,25 +214,6 @@ internal sealed class TestReplica : IPageStore
             if (bytes is null) Pages.Remove(page);
             else Pages[page] = bytes;
         }
-    }
-
-    /// <summary>Asserts that the cache has no other version of the pages that a store has changed.</summary>
-    private void AssertCached(PageBatch? batch)
-    {
-        var deleted = batch?.DeletesFrom is { } first ? Enumerable.Sequence(first, State.Cells.NextPage + first, 1) : [];
-        foreach (var page in deleted.Concat(batch?.Pages.Select(changed => changed.Page) ?? []))
-        {
-            if (Decoded.Find(SomeKey, page) is { } cached) Assert.Equal(Pages.GetValueOrDefault(page), PageCodec.Write(cached));
-        }
-    }
-
-    private sealed class CachedPages(TestReplica disk) : IPageStore
-    {
-        public NodeId Holder => disk.Holder;
-
-        public PageCache Cache => disk.Decoded;
-
-        public byte[]? Read(BucketKey key, long page) => disk.Read(key, page);
     }
 
     private sealed class Function(Func<KeyContent, KeyContent?> command) : IKeyFunction

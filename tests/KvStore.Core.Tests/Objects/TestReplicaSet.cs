@@ -11,9 +11,8 @@ internal sealed class TestReplicaSet
     /// <summary>With this limit, every object is paged.</summary>
     public const int Paged = 1;
 
-    public TestReplicaSet(int smallBytes = Usual, long cacheBytes = 32 << 20)
+    public TestReplicaSet(int smallBytes = Usual)
     {
-        CacheBytes = cacheBytes;
         var options = new ReplicaOptions
         {
             SmallObjectBytes = smallBytes,
@@ -23,8 +22,6 @@ internal sealed class TestReplicaSet
         All = [.. new[] { Nodes.A, Nodes.B, Nodes.C }.Select(node => new TestReplica(this, node, ReplicaMeta.New, options))];
         Fallback = new TestReplica(this, Nodes.D, ReplicaMeta.StandIn, options);
     }
-
-    public long CacheBytes { get; }
 
     public long Wall { get; set; } = 1_000_000;
 

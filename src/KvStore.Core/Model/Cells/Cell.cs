@@ -44,13 +44,6 @@ internal sealed class Cell(
 
     public static Cell Of(Member member, CellWrite write) => new(member.Name, member.Value, write, expiresAt: member.ExpiresAt);
 
-    /// <summary>Returns an equal cell whose names and values are not slices of a larger buffer.</summary>
-    public Cell Copy()
-    {
-        ReadOnlyMemory<byte> bytes = (byte[])[.. Name.Span, .. Value.Span];
-        return new Cell(bytes[..Name.Length], bytes[Name.Length..], Write, Earlier?.Copy(), ExpiresAt, TouchedAt);
-    }
-
     /// <summary>
     /// Merges two cells of the same name. A version stays unless the other side has seen its write and no longer has it. Returns
     /// null if none stays, and <paramref name="ours"/> itself if it is unchanged.

@@ -137,9 +137,6 @@ internal sealed class CellMap
     internal CellMap Replace(ObjectType type, Cell? before, Cell? after)
     {
         if (before == after) return this;
-
-        // The page cache may keep the cell for long, and with it the whole message in which it has arrived.
-        if (IsLarge && after is { Bytes: <= CellNode.MaxSharedPageBytes }) after = after.Copy();
         CellNode?[] roots = [.. _roots];
         roots[(int)type] = TreeOf(type).Set((before ?? after)!.Name.Span, after);
         var keepsScore = before is not null && after is not null && before.Value.Span.SequenceEqual(after.Value.Span);

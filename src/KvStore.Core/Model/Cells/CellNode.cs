@@ -6,9 +6,6 @@ internal abstract class CellNode
     /// <summary>A change writes one page of each level, so pages are small.</summary>
     public const int PageBytes = 1024;
 
-    /// <summary>The size up to which a page may have several cells.</summary>
-    public const int MaxSharedPageBytes = 2 * PageBytes;
-
     /// <summary>
     /// A page with no more than this many entries may be twice as large. With only one or two long names in each page, the
     /// separators in the branches would take as much space as the cells.
@@ -27,10 +24,9 @@ internal abstract class CellNode
     public long Bytes { get; private init; }
 
     /// <summary>Whether it is too large for one page, and must be split.</summary>
-    public bool IsOverfull => Bytes > (Entries > FewEntries ? PageBytes : MaxSharedPageBytes);
+    public bool IsOverfull => Bytes > (Entries > FewEntries ? PageBytes : 2 * PageBytes);
 
-    /// <summary>The number of cells or children in its own page.</summary>
-    public long Entries => this is Branch branch ? branch.Children.Length : Count;
+    private long Entries => this is Branch branch ? branch.Children.Length : Count;
 
     /// <summary>A reference to a node in a page, which is read on demand.</summary>
     public sealed class Stored : CellNode
@@ -169,8 +165,7 @@ internal abstract class CellNode
     public static Branch Join(Branch left, ReadOnlyMemory<byte> bound, Branch right) =>
         new([.. left.Children, .. right.Children], [.. left.Bounds, bound, .. right.Bounds]);
 
-    /// <summary>Returns the shortest name that is above the first and not above the second.</summary>
-    /// <remarks>It is a copy, because a cached branch would keep the cell's value alive.</remarks>
+    /// <summary>The shortest name that is above the first and not above the second.</summary>
     public static ReadOnlyMemory<byte> Between(ReadOnlyMemory<byte> low, ReadOnlyMemory<byte> high) =>
-        high[..(low.Span.CommonPrefixLength(high.Span) + 1)].ToArray();
+        high[..(low.Span.CommonPrefixLength(high.Span) + 1)];
 }

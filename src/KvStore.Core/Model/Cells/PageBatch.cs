@@ -15,7 +15,6 @@ internal sealed class PageBatch
     private const int FewPages = 256;
 
     private readonly List<(long Page, byte[]? Bytes)> _pages = [];
-    private readonly List<(long Page, CellNode Node)> _written = [];
     private readonly Stack<long> _free = [];
     private long _next;
 
@@ -24,9 +23,6 @@ internal sealed class PageBatch
 
     /// <summary>The pages to write, in order; null bytes delete a page.</summary>
     public IReadOnlyList<(long Page, byte[]? Bytes)> Pages => _pages;
-
-    /// <summary>The written pages in decoded form.</summary>
-    public IReadOnlyList<(long Page, CellNode Node)> Written => _written;
 
     /// <summary>
     /// Whether the pages beyond the record's are staged by a fetch from now on. They must be deleted after a crash.
@@ -93,7 +89,6 @@ internal sealed class PageBatch
         if (node is CellNode.Branch branch) node = WriteChildren(branch);
         var page = _free.TryPop(out var free) ? free : _next++;
         _pages.Add((page, PageCodec.Write(node)));
-        _written.Add((page, node));
         return new CellNode.Stored(page, node.Height, node.Count, node.Sum);
     }
 

@@ -8,9 +8,6 @@ internal interface IPageStore
     /// <summary>The node that stores the pages.</summary>
     NodeId Holder { get; }
 
-    /// <summary>The decoded pages of recently changed objects; null if there is no such cache, as for a snapshot.</summary>
-    PageCache? Cache => null;
-
     /// <summary>Returns a page's bytes; null if it is missing or damaged. May block on the disk.</summary>
     /// <exception cref="CellsException">The disk read failed.</exception>
     byte[]? Read(BucketKey key, long page);
@@ -33,7 +30,8 @@ internal sealed class PageReader(IPageStore store, BucketKey key)
     {
         if (_cache.TryGetValue(stored.Page, out var node)) return node;
         if (ReadBudget?.Left <= 0) throw new CellsException(key, CellsProblem.OverBudget);
-        node = store.Cache?.Find(key, stored.Page) ?? Decode(stored.Page);
+        var bytes = store.Read(key, stored.Page);
+        node = bytes is null ? null : PageCodec.Read(bytes);
         if (node is null || (node.Height, node.Count, node.Sum) != (stored.Height, stored.Count, stored.Sum))
             throw new CellsException(key, CellsProblem.Damaged);
         if (_cachedBytes > MaxCachedBytes)
@@ -45,8 +43,6 @@ internal sealed class PageReader(IPageStore store, BucketKey key)
         _cachedBytes += node.Bytes;
         return _cache[stored.Page] = node;
     }
-
-    private CellNode? Decode(long page) => store.Read(key, page) is { } bytes ? PageCodec.Read(bytes) : null;
 }
 
 /// <summary>The bytes of pages that a batch may still read. Limited, because the reads block the partition.</summary>

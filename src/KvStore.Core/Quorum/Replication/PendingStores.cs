@@ -204,7 +204,6 @@ internal sealed class PendingStores(ReplicaState state, KeyQueues queues, int sm
             // After a read that failed only once, the record is intact. The exchanges found no difference, and left it.
             if (!isUndecodable(key))
                 continue;
-            Pages?.Cache?.Forget(key);
             var ticket = NextTicket();
             effects.Add(new ReplicaEffect.Store(ticket, key, SiblingSet.Empty, [])
             {
@@ -222,7 +221,6 @@ internal sealed class PendingStores(ReplicaState state, KeyQueues queues, int sm
     {
         _stores.Clear();
         Proposals.Clear();
-        Pages?.Cache?.Clear();
     }
 
     /// <summary>
@@ -371,11 +369,6 @@ internal sealed class PendingStores(ReplicaState state, KeyQueues queues, int sm
         var pages = wasDamaged ? PageBatch.DeletingBeyond(cells) : new PageBatch();
         pages.EndsStaging |= endsStaging;
         next = Open(pending.Key, next.With(pages.ToStoredForm(stored, cells, smallObjectBytes, Pages.Holder)));
-        var isChangeOfLarge = !wasDamaged && stored.IsLarge && cells.IsLarge && next.Cells.IsLarge;
-        if (isChangeOfLarge)
-            Pages.Cache?.OnChanged(pending.Key, pages, next.Cells);
-        else
-            Pages.Cache?.Forget(pending.Key);
         return pages;
     }
 

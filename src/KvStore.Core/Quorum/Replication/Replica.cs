@@ -146,12 +146,7 @@ internal sealed class Replica
     public bool IsRetired => _retired.CoversAll;
 
     /// <summary>Starts the replica, and requests an incarnation or more counters if needed.</summary>
-    public void Start(List<ReplicaEffect> effects)
-    {
-        // The partition may have been deleted or replaced by an image since its last replica stopped.
-        Pages?.Cache?.Clear();
-        _state.Start(_stoppedCleanly, effects);
-    }
+    public void Start(List<ReplicaEffect> effects) => _state.Start(_stoppedCleanly, effects);
 
     /// <summary>Loads what a read or a write will use into the <see cref="ProcessorCache"/>.</summary>
     public void Prefetch(bool isWrite)
@@ -533,7 +528,6 @@ internal sealed class Replica
     {
         Invariant.Check(_queues.Calls == 0 && _stores.IsEmpty);
         _queues.Clear();
-        Pages?.Cache?.Clear();
         _writes.ForgetRecentRequests(now);
         _state.OnBucketsGone();
     }

@@ -1,6 +1,5 @@
 using Akka.Actor;
 using KvStore.Core.AntiEntropy;
-using KvStore.Core.Cells;
 using KvStore.Core.Identity;
 using KvStore.Core.Placement;
 using KvStore.Core.Replication;
@@ -29,12 +28,6 @@ internal sealed record ReplicaContext(
     [
         .. Enumerable.Repeat(Settings.Memory.RetryBytes / Settings.Shards, Settings.Shards)
             .Select(static bytes => new RetryMemory(bytes)),
-    ];
-
-    private readonly PageCache[] _pageCaches =
-    [
-        .. Enumerable.Repeat(Settings.Memory.DecodedPageBytes / Settings.Shards, Settings.Shards)
-            .Select(static bytes => new PageCache(bytes)),
     ];
 
     public NodeId Self => Settings.Id;
@@ -80,7 +73,4 @@ internal sealed record ReplicaContext(
 
     /// <summary>Each shard has an equal share, so that shards never wait for each other's locks.</summary>
     public RetryMemory RetriesOf(PartitionId partition) => _retries[partition.Value % _retries.Length];
-
-    /// <inheritdoc cref="RetriesOf"/>
-    public PageCache PageCacheOf(PartitionId partition) => _pageCaches[partition.Value % _pageCaches.Length];
 }

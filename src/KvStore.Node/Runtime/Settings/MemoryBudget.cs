@@ -61,9 +61,6 @@ internal sealed record MemoryBudget(long TotalBytes, bool IsStrict)
     /// <summary>The limit on the request ids and replies by which replicas recognize retries.</summary>
     public long RetryBytes => Math.Min(SpareBytes / 8, 256 * MiB);
 
-    /// <summary>The limit on the decoded pages of recently changed collections.</summary>
-    public long DecodedPageBytes => Math.Min(SpareBytes / 32, 256 * MiB);
-
     /// <summary>The limit on the hash trees of all replicas.</summary>
     public long TreeBytes => SpareBytes / 12;
 
