@@ -13,7 +13,8 @@ internal static class MemberSetters
 
     public static void AddTo(JsonTypeInfo contract)
     {
-        if (contract.Kind != JsonTypeInfoKind.Object) return;
+        // An object with an element type, such as an F# option, is stored as that element, and its contract cannot be changed.
+        if (contract is not { Kind: JsonTypeInfoKind.Object, ElementType: null }) return;
         UsePrivateConstructor(contract);
         foreach (var property in Skipped(contract)) property.Set = SetterOf(property);
         var restored = contract.Properties.Where(IsRestored).Select(GetterField.Of).OfType<GetterField>().ToList();
