@@ -63,6 +63,44 @@ public sealed class JsonValueSerializerSpec
     }
 
     [Fact]
+    public void A_collection_that_instances_share_is_not_changed()
+    {
+        var admin = new User();
+        admin.Grant("admin");
+        var editor = new NamedUser("anna");
+        editor.Grant("editor");
+
+        var storedAdmin = Copy(admin);
+        var storedEditor = Copy(editor);
+
+        Assert.Equal(["reader", "admin", "admin"], storedAdmin.Roles.Concat(storedAdmin.Groups));
+        Assert.Equal(["reader", "editor", "editor"], storedEditor.Roles.Concat(storedEditor.Groups));
+        Assert.Equal(["reader"], new User().Roles.Concat(new User().Groups));
+    }
+
+    [Fact]
+    public void An_ignored_property_exempts_a_field_only_if_it_stands_for_that_field()
+    {
+        var ticket = new Ticket();
+        ticket.Close();
+        AssertUnchanged(ticket);
+
+        ticket.Note("call back");
+        AssertRefused(ticket, "Ticket._notes is not stored");
+    }
+
+    [Fact]
+    public void Neither_equal_JSON_nor_Equals_proves_that_a_value_comes_back()
+    {
+        var meeting = new Meeting();
+        meeting.MoveTo(new DateTimeOffset(2030, 1, 1, 12, 0, 0, TimeSpan.FromHours(2)));
+
+        AssertRefused(meeting, "Meeting._start is not stored");
+        AssertRefused(new Box<Uri>(new("/var/report.pdf")), "Content would be read with another value");
+        AssertRefused(new Box<object>(new JsonObject()), "holds a JsonObject");
+    }
+
+    [Fact]
     public void A_big_integer_comes_back()
     {
         var large = BigInteger.Pow(-7, 99);

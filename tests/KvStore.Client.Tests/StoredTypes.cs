@@ -128,7 +128,12 @@ internal static partial class StoredTypes
         public int Total { get; set; }
     }
 
-    internal sealed class CountedPage : List<int>
+    internal interface IPaged
+    {
+        int Total { get; }
+    }
+
+    internal sealed class CountedPage : List<int>, IPaged
     {
         public CountedPage() => Total = 0;
 
@@ -200,6 +205,60 @@ internal static partial class StoredTypes
         public string ReadDraft() => _draft.Value;
 
         public void WriteDraft(string text) => _draft = new Lazy<string>(() => text);
+    }
+
+    /// <summary>All instances begin with the same collections, and replace them instead of changing them.</summary>
+    internal class User
+    {
+        private static readonly List<string> UsualRoles = ["reader"];
+        private static readonly HashSet<string> NoGroups = [];
+
+        private List<string> _roles = UsualRoles;
+        private HashSet<string> _groups = NoGroups;
+
+        public IReadOnlyList<string> Roles => _roles.AsReadOnly();
+
+        public IReadOnlyCollection<string> Groups => _groups;
+
+        public void Grant(string name)
+        {
+            _roles = [.. _roles, name];
+            _groups = [.. _groups, name];
+        }
+    }
+
+    internal sealed class NamedUser(string name) : User
+    {
+        public string Name { get; } = name;
+    }
+
+    internal sealed class Ticket
+    {
+        private readonly List<string> _events = [];
+        private List<string>? _notes;
+
+        [JsonIgnore]
+        public IReadOnlyList<string> Events => _events.AsReadOnly();
+
+        [JsonIgnore]
+        public int NoteCount => _notes?.Count ?? 0;
+
+        public void Close() => _events.Add("closed");
+
+        public void Note(string text) => (_notes ??= []).Add(text);
+    }
+
+    internal sealed class Meeting
+    {
+        private DateTimeOffset _start;
+
+        public DateTime Utc
+        {
+            get => _start.UtcDateTime;
+            set => _start = value;
+        }
+
+        public void MoveTo(DateTimeOffset start) => _start = start;
     }
 
     internal sealed class Link

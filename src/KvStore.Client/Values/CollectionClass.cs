@@ -18,7 +18,7 @@ internal sealed class CollectionClass
 
     private CollectionClass(Type type)
     {
-        var interfaces = type.GetInterfaces();
+        var interfaces = Array.FindAll(type.GetInterfaces(), TypeNames.IsOfFramework);
         var own = HiddenState.MembersOf(type).Where(member => IsOwn(member) && !HiddenState.IsIgnored(member)).ToList();
         _fields = [.. HiddenState.DataFieldsOf(type, stored: []).Where(IsOwn)];
         _addedProperty = own.OfType<PropertyInfo>().FirstOrDefault(
@@ -58,9 +58,9 @@ internal sealed class CollectionClass
 
     private static bool IsOwn(MemberInfo member)
     {
-        var isOfFramework = $"{member.DeclaringType!.Namespace}.".StartsWith("System.", StringComparison.Ordinal);
-        var isIterator = member.DeclaringType.IsDefined(typeof(CompilerGeneratedAttribute));
-        return !isOfFramework && !isIterator;
+        var owner = member.DeclaringType!;
+        var isIterator = owner.IsDefined(typeof(CompilerGeneratedAttribute));
+        return !TypeNames.IsOfFramework(owner) && !isIterator;
     }
 
     private static bool IsSettable(MemberInfo member) =>

@@ -14,7 +14,10 @@ namespace KvStore.Client.Values;
 internal sealed record GetterField(FieldInfo Field, bool IsReturned, bool IsCache)
 {
     private const byte Nop = 0x00, LoadThis = 0x02, LoadLocal = 0x06, StoreLocal = 0x0A, Duplicate = 0x25, Return = 0x2A,
-        Branch = 0x2B, LoadField = 0x7B;
+        Branch = 0x2B, LoadField = 0x7B, StoreField = 0x7D, CallVirtual = 0x6F, Call = 0x28;
+
+    /// <summary>Whether the getter has the form <c>field.AsReadOnly()</c>.</summary>
+    public bool IsView { get; private init; }
 
     public static GetterField? Of(JsonPropertyInfo property) => Of(property.AttributeProvider as MemberInfo);
 
@@ -28,11 +31,23 @@ internal sealed record GetterField(FieldInfo Field, bool IsReturned, bool IsCach
         var found = member!.Module.ResolveField(token, member.DeclaringType!.GenericTypeArguments, genericMethodArguments: null)!;
         var rest = operand[sizeof(int)..];
 
-        // A debug build returns from a block through a local variable.
-        var isReturned = rest is [Return] or [StoreLocal, Branch, 0, LoadLocal, Return];
-        return new GetterField(found, isReturned, IsCache: rest is [Duplicate, ..]);
+        // The operators ?? and ?. begin as ??= does, but do not assign the field.
+        ReadOnlySpan<byte> assignment = [StoreField, .. operand[..sizeof(int)]];
+        var isCache = rest is [Duplicate, ..] && rest.IndexOf(assignment) >= 0;
+        return new GetterField(found, IsReturn(rest), isCache) { IsView = ReturnsView(member, rest) };
     }
 
     /// <summary>Reflection returns different objects for one field, depending on the type through which it was found.</summary>
     public bool Is(FieldInfo other) => Field.HasSameMetadataDefinitionAs(other);
+
+    /// <summary>A debug build returns from a block through a local variable.</summary>
+    private static bool IsReturn(ReadOnlySpan<byte> code) => code is [Return] or [StoreLocal, Branch, 0, LoadLocal, Return];
+
+    private static bool ReturnsView(MemberInfo member, ReadOnlySpan<byte> code)
+    {
+        if (code is not [Call or CallVirtual, .. var operand] || !IsReturn(operand[sizeof(int)..])) return false;
+        var token = BinaryPrimitives.ReadInt32LittleEndian(operand);
+        var called = member.Module.ResolveMethod(token, member.DeclaringType!.GenericTypeArguments, genericMethodArguments: null);
+        return called?.Name == nameof(List<>.AsReadOnly);
+    }
 }

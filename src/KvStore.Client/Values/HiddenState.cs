@@ -29,7 +29,7 @@ internal sealed class HiddenState
     public static IEnumerable<FieldInfo> DataFieldsOf(Type type, IEnumerable<GetterField?> stored)
     {
         var ignored = MembersOf(type).Where(IsIgnored).Select(GetterField.Of)
-            .Where(source => source is { IsReturned: true } or { IsCache: true });
+            .Where(source => source is { IsReturned: true } or { IsCache: true } or { IsView: true });
         var known = stored.Concat(ignored).ToList();
         return FieldsOf(type).Where(one => IsData(one.FieldType) && !known.Exists(source => source!.Is(one)));
     }
@@ -85,14 +85,20 @@ internal sealed class HiddenState
 
     private static bool AreEqual(object? original, object? copy, HashSet<object> compared)
     {
-        if (Equals(original, copy)) return true;
-        if (original is null || copy is null || original is string || original.GetType().IsPrimitive) return false;
-        if (IsLazy(original.GetType())) return original.GetType() == copy.GetType() && AreEqualLazies(original, copy, compared);
+        if (ReferenceEquals(original, copy)) return true;
+        if (original is null || copy is null) return false;
+        if (original is string || original.GetType().IsPrimitive) return original.Equals(copy);
+
+        // The framework's classes, such as Uri, have caches. The Equals of other types may compare only a part, such as an id.
+        var type = original.GetType();
+        if (type is { IsClass: true, IsGenericType: false } && TypeNames.IsOfFramework(type) && original.Equals(copy))
+            return true;
+        if (IsLazy(type)) return type == copy.GetType() && AreEqualLazies(original, copy, compared);
         var isCycle = !compared.Add(original);
         if (isCycle) return true;
         var areEqual = original is IEnumerable items && copy is IEnumerable others
             ? HaveEqualItems(items, others, compared)
-            : original.GetType() == copy.GetType() && FieldsOf(original.GetType())
+            : type == copy.GetType() && FieldsOf(type)
                 .Where(one => IsData(one.FieldType) && !IsIgnored(one))
                 .All(one => AreEqual(one.GetValue(original), one.GetValue(copy), compared));
         compared.Remove(original);

@@ -15,4 +15,6 @@ internal static class TypeNames
 
     /// <summary>The compiler names the field of a property or of a constructor's parameter &lt;NAME&gt;SUFFIX.</summary>
     public static string Of(MemberInfo member) => $"{Of(member.DeclaringType!)}.{member.Name.TrimStart('<').Split('>')[0]}";
+
+    public static bool IsOfFramework(Type type) => $"{type.Namespace}.".StartsWith("System.", StringComparison.Ordinal);
 }

@@ -42,7 +42,7 @@ internal sealed class ValueCheck(JsonContracts contracts)
     private static Loss? CompareScalars(object value, object? copy, JsonTypeInfo contract, string member)
     {
         if (HasOwnConverter(contract)) return null;
-        if (contract.Type == typeof(object) && value is not (JsonElement or JsonNode))
+        if (contract.Type == typeof(object) && value is not JsonElement)
             return new Loss(
                 member, $"holds a {TypeNames.Of(value.GetType())} as an object, which would be read as a JsonElement",
                 "Declare it with its own type or as a JsonElement");
@@ -52,9 +52,12 @@ internal sealed class ValueCheck(JsonContracts contracts)
                 member, "has names that differ only in case, which these JSON options cannot read into a JsonObject",
                 "Declare it as a JsonElement");
 
-        // Types such as byte[] and JsonElement do not compare their contents.
+        // These types do not compare their contents, and a string may have an unpaired surrogate.
+        var isComparedAsJson = value is string or byte[] or Memory<byte> or ReadOnlyMemory<byte>
+            or JsonElement or JsonNode or JsonDocument;
+        if (copy is null || !isComparedAsJson) return Changed(member);
         var written = JsonSerializer.SerializeToUtf8Bytes(value, contract);
-        var read = copy is null ? "null"u8 : JsonSerializer.SerializeToUtf8Bytes(copy, contract);
+        var read = JsonSerializer.SerializeToUtf8Bytes(copy, contract);
         return read.SequenceEqual(written) ? null : Changed(member);
     }
 
