@@ -79,6 +79,31 @@ public sealed class JsonValueSerializerSpec
     }
 
     [Fact]
+    public void A_shared_collection_is_not_changed_through_a_setter_or_a_wrapper()
+    {
+        var admin = new Member { Plan = "pro" };
+        admin.Grant("admin");
+
+        Assert.Equal(["read", "admin"], Copy(admin).Rights);
+        Assert.Equal(["edit"], Read<Member>("""{"wrapped":["edit"]}""").Wrapped);
+        Assert.Equal(["read"], new Member { Plan = "pro" }.Rights);
+    }
+
+    [Fact]
+    public void A_restored_collection_has_its_comparer_and_the_handlers_of_its_owner()
+    {
+        var basket = new Basket();
+        basket.Offer("Tea");
+
+        var copy = Copy(basket);
+        var before = copy.Changes;
+        copy.Items.Add("tea");
+
+        Assert.Equal(before + 1, copy.Changes);
+        Assert.Equal(1, copy.Prices["TEA"]);
+    }
+
+    [Fact]
     public void An_ignored_property_exempts_a_field_only_if_it_stands_for_that_field()
     {
         var ticket = new Ticket();
@@ -236,6 +261,7 @@ public sealed class JsonValueSerializerSpec
     {
         AssertRefused(new CountedPage(57), "belongs to a collection");
         AssertRefused<IReadOnlyList<int>>(new CountedPage(57), "CountedPage.Total belongs to a collection");
+        AssertRefused<List<int>>(new FirstPage(pages: 2), "belongs to a collection");
         AssertUnchanged(new CountedPage { 1, 2 });
     }
 

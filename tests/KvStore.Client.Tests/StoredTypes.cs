@@ -1,3 +1,4 @@
+using System.Collections.ObjectModel;
 using System.Text.Json;
 using System.Text.Json.Serialization;
 
@@ -225,6 +226,51 @@ internal static partial class StoredTypes
             _roles = [.. _roles, name];
             _groups = [.. _groups, name];
         }
+    }
+
+    /// <summary>A setter assigns a shared list, and a wrapper of its own hides another.</summary>
+    internal sealed class Member
+    {
+        private static readonly List<string> UsualRights = ["read"];
+
+        private List<string> _rights = [];
+
+        public string Plan
+        {
+            get;
+            set
+            {
+                field = value;
+                _rights = UsualRights;
+            }
+        } = "";
+
+        public IReadOnlyList<string> Rights => _rights;
+
+        public Collection<string> Wrapped { get; } = new(UsualRights);
+
+        public void Grant(string right) => _rights = [.. _rights, right];
+    }
+
+    internal sealed class Basket
+    {
+        private Dictionary<string, int> _prices = new(StringComparer.OrdinalIgnoreCase);
+
+        public Basket() => Items.CollectionChanged += (_, _) => Changes++;
+
+        [JsonIgnore]
+        public int Changes { get; private set; }
+
+        public ObservableCollection<string> Items { get; } = [];
+
+        public IReadOnlyDictionary<string, int> Prices => _prices;
+
+        public void Offer(string item) => _prices = new(_prices, _prices.Comparer) { [item] = 1 };
+    }
+
+    internal sealed class FirstPage(int pages) : List<int>
+    {
+        public bool HasNext => pages > 1;
     }
 
     internal sealed class NamedUser(string name) : User

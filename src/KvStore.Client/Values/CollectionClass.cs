@@ -1,5 +1,6 @@
 using System.Collections;
 using System.Collections.Concurrent;
+using System.Collections.ObjectModel;
 using System.Reflection;
 using System.Runtime.CompilerServices;
 
@@ -13,16 +14,22 @@ internal sealed class CollectionClass
     /// <summary>The fields that the application's classes add, which a constructor may restore.</summary>
     private readonly FieldInfo[] _fields;
 
-    /// <summary>A property that a collection of another class would not have, or null.</summary>
-    private readonly PropertyInfo? _addedProperty;
+    /// <summary>A member that a collection of another class would not have, or null.</summary>
+    private readonly MemberInfo? _added;
 
     private CollectionClass(Type type)
     {
         var interfaces = Array.FindAll(type.GetInterfaces(), TypeNames.IsOfFramework);
         var own = HiddenState.MembersOf(type).Where(member => IsOwn(member) && !HiddenState.IsIgnored(member)).ToList();
         _fields = [.. HiddenState.DataFieldsOf(type, stored: []).Where(IsOwn)];
-        _addedProperty = own.OfType<PropertyInfo>().FirstOrDefault(
+        _added = own.OfType<PropertyInfo>().FirstOrDefault(
             property => ReturnsField(property) && !Array.Exists(interfaces, one => one.GetProperty(property.Name) is not null));
+
+        // If a base class holds the items, every further field is data beside them.
+        var basis = FrameworkBaseOf(type);
+        if (typeof(IEnumerable).IsAssignableFrom(basis)) _added ??= _fields.FirstOrDefault();
+        OwnsItems = basis.Namespace is "System.Collections.Generic" or "System.Collections.Concurrent"
+            || (basis.IsGenericType && basis.GetGenericTypeDefinition() == typeof(ObservableCollection<>));
         Settable = own.Find(IsSettable) is { } settable ? BesideItems(settable) : null;
         IsSet = Implements(typeof(ISet<>));
         IsCounted = typeof(ICollection).IsAssignableFrom(type) || Implements(typeof(ICollection<>))
@@ -35,6 +42,9 @@ internal sealed class CollectionClass
     /// <summary>A public field or settable property, which no value of the type can keep; null if it has none.</summary>
     public Loss? Settable { get; }
 
+    /// <summary>Whether it cannot be a wrapper of another collection, as a <see cref="Collection{T}"/> can.</summary>
+    public bool OwnsItems { get; }
+
     public bool IsSet { get; }
 
     /// <summary>Whether it holds its items, unlike a query that computes them.</summary>
@@ -46,15 +56,18 @@ internal sealed class CollectionClass
     public Loss? FindLost(object collection, object copy)
     {
         if (Settable is not null) return Settable;
-        MemberInfo? lost = copy.GetType() == collection.GetType()
+        var lost = copy.GetType() == collection.GetType()
             ? HiddenState.FindUnequal(_fields, collection, copy)
-            : _addedProperty;
+            : _added;
         return lost is null ? null : BesideItems(lost);
     }
 
     private static Loss BesideItems(MemberInfo member) => new(
         TypeNames.Of(member), "belongs to a collection, of which only the items are stored",
         "Make the collection a property of a class");
+
+    private static Type FrameworkBaseOf(Type type) =>
+        TypeNames.IsOfFramework(type) || type.BaseType is null ? type : FrameworkBaseOf(type.BaseType);
 
     private static bool IsOwn(MemberInfo member)
     {

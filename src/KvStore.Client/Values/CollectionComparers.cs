@@ -18,6 +18,15 @@ internal static class CollectionComparers
         return Equals(comparer, other) || (comparer is not StringComparer && comparer?.GetType() == other?.GetType());
     }
 
+    /// <summary>Creates a collection of the same type and with the same comparer; null if no constructor can.</summary>
+    public static object? CreateLike(object collection)
+    {
+        var type = collection.GetType();
+        if (CustomOf(collection) is { } comparer && type.GetConstructor([comparer.GetType()]) is { } withComparer)
+            return withComparer.Invoke([comparer]);
+        return type.GetConstructor(Type.EmptyTypes)?.Invoke(parameters: null);
+    }
+
     /// <summary>Returns a collection's comparer, or null if it has none or behaves like one with the default.</summary>
     private static object? CustomOf(object? collection)
     {

@@ -1,3 +1,4 @@
+using System.Collections.Specialized;
 using System.Reflection;
 using System.Runtime.CompilerServices;
 using System.Text.Json.Serialization.Metadata;
@@ -5,8 +6,8 @@ using System.Text.Json.Serialization.Metadata;
 namespace KvStore.Client.Values;
 
 /// <summary>
-/// A field whose collection a constructor creates. A read fills that collection instead of replacing it, because it may have a
-/// comparer or event handlers. Thread-safe.
+/// A field whose collection a constructor creates. A read fills that collection if no other object can have it, because it may
+/// have event handlers or views. Otherwise it fills a new one of the same kind. Thread-safe.
 /// </summary>
 internal sealed class CollectionField
 {
@@ -55,8 +56,11 @@ internal sealed class CollectionField
     /// <summary>Returns a collection that only this object has, or null. Filling a static one would change all objects.</summary>
     private object? GetOwn(object owner, object collection)
     {
-        if (!IsShared(owner, collection)) return collection;
-        var own = collection.GetType().GetConstructor(Type.EmptyTypes)?.Invoke(parameters: null);
+        // A setter that has run before may have assigned any collection to a field that is not read-only.
+        var isFromConstructor = _field.IsInitOnly || collection is INotifyCollectionChanged;
+        if (isFromConstructor && CollectionClass.Of(collection.GetType()).OwnsItems && !IsShared(owner, collection))
+            return collection;
+        var own = CollectionComparers.CreateLike(collection);
         if (own is not null) _field.SetValue(owner, own);
         return own;
     }

@@ -88,8 +88,9 @@ internal sealed class HiddenState
         if (ReferenceEquals(original, copy)) return true;
         if (original is null || copy is null) return false;
         if (original is string || original.GetType().IsPrimitive) return original.Equals(copy);
+        if (original is Uri address) return address.OriginalString == (copy as Uri)?.OriginalString;
 
-        // The framework's classes, such as Uri, have caches. The Equals of other types may compare only a part, such as an id.
+        // The framework's classes may have caches. The Equals of other types may compare only a part, such as an id.
         var type = original.GetType();
         if (type is { IsClass: true, IsGenericType: false } && TypeNames.IsOfFramework(type) && original.Equals(copy))
             return true;
