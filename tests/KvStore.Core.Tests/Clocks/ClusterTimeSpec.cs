@@ -146,6 +146,17 @@ public sealed class ClusterTimeSpec
         Assert.InRange(Majority(A, B, C).ExpiryTime(Wall) - Boot - _now, expected, expected + (own > expected ? Precision : 0));
     }
 
+    [Theory]
+    [InlineData(-Hour, 0, 0)]
+    [InlineData(0, Hour, 0)]
+    [InlineData(0, 0, -Hour)]
+    public void One_wrong_clock_does_not_change_the_time_of_a_request_record(long own, long b, long c)
+    {
+        _own = own;
+        Hear((B, b), (C, c));
+        Assert.InRange(Majority(A, B, C).RecordTime(Wall) - Boot - _now, 0, Precision);
+    }
+
     [Fact]
     public void Of_two_clocks_the_slower_decides_and_a_fallback_needs_a_majority_of_others()
     {

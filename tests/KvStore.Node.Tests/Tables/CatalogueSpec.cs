@@ -152,6 +152,23 @@ public sealed class CatalogueSpec
     }
 
     [Fact]
+    public async Task A_repeated_write_is_recognized_although_the_first_leader_had_a_slow_clock()
+    {
+        var table = await _first.Create();
+        await _first.Put(Key("a"));
+        var partition = MemoryTables.PartitionOf(table.Id, "a");
+        var identity = new CallIdentity(new RequestId(9, 1), Settled: 0);
+        _cluster.ClockLead = TimeSpan.FromHours(-1);
+        var first = _cluster.Run(partition, Add(table), identity).EncodedReply();
+        _cluster.ClockLead = TimeSpan.Zero;
+        _cluster.Sweep(partition);
+
+        var again = _cluster.Run(partition, Add(table), identity with { IsRepeat = true }).EncodedReply();
+
+        Assert.Equal(first.ToArray(), again.ToArray());
+    }
+
+    [Fact]
     public async Task A_late_first_attempt_does_not_run_after_its_repeat_was_refused()
     {
         var table = await _first.Create();

@@ -224,7 +224,7 @@ internal sealed class MemoryTables : ITableSender
         var rows = _partitions[partition.Value];
         var time = new ReplicaTime(Now, Wall + (long)ClockLead.TotalMilliseconds)
         {
-            Majority = new MajorityTime { Reached = Wall },
+            Majority = new MajorityTime { Reached = Wall, Slowest = Wall },
         };
         var view = new LogView(_ring, partition, time, 1, _ => true);
         var batch = new BatchContext(new RowDraft(rows), view, rows.Agenda, Options);

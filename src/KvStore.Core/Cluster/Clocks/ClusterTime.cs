@@ -102,6 +102,7 @@ internal sealed record ClusterTime
         return new MajorityTime
         {
             Reached = now + offsets[Math.Max(0, known - needed)],
+            Slowest = now + offsets[0],
             HasAllClocks = known == primaries.Length - (primaries.Contains(self) ? 1 : 0),
         };
     }

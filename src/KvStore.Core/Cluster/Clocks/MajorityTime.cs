@@ -14,8 +14,14 @@ internal readonly record struct MajorityTime
     /// </summary>
     public static readonly MajorityTime Unknown = new() { IsUnknown = true };
 
+    /// <summary>Readings of other clocks are upper bounds, so a smaller difference may be a mere delay.</summary>
+    private const long MaxLagMilliseconds = 60_000;
+
     /// <summary>In milliseconds since 1970 (UTC); null if no other clock is known.</summary>
     public long? Reached { get; init; }
+
+    /// <summary>The time of the slowest other primary; null if no other clock is known.</summary>
+    public long? Slowest { get; init; }
 
     public bool IsUnknown { get; private init; }
 
@@ -36,6 +42,13 @@ internal readonly record struct MajorityTime
     /// <param name="wall">This node's time.</param>
     public long PromiseTime(long wall) => HasAllClocks ? WriteTime(wall) : wall;
 
+    /// <summary>
+    /// The time from which the record of a request is kept. If a leader's clock is far behind all others, the next leader would
+    /// find the record obsolete at once, and run a repeat of the request again.
+    /// </summary>
+    /// <param name="wall">This node's time.</param>
+    public long RecordTime(long wall) => Slowest is { } others && others - wall > MaxLagMilliseconds ? others : wall;
+
     /// <summary>Values that expire at or before the result count as expired.</summary>
     /// <param name="wall">This node's time.</param>
     public long ExpiryTime(long wall) => IsUnknown ? 0 : WriteTime(wall);
@@ -49,5 +62,6 @@ internal readonly record struct MajorityTime
     /// <summary>The same for the fields of a hash. Their earliest expiry is not known without reading pages.</summary>
     public bool IsExpiryUncertain(CellMap? cells) => IsUnknown && cells is { LatestExpiry: not 0 };
 
-    public MajorityTime After(long milliseconds) => this with { Reached = Reached + milliseconds };
+    public MajorityTime After(long milliseconds) =>
+        this with { Reached = Reached + milliseconds, Slowest = Slowest + milliseconds };
 }

@@ -13,6 +13,9 @@ internal readonly record struct ReplicaTime(TimeSpan Now, long WallMilliseconds)
     /// <summary>A write treats a value as expired by this time.</summary>
     public long ExpiryTime => Majority.ExpiryTime(WallMilliseconds);
 
+    /// <inheritdoc cref="MajorityTime.RecordTime"/>
+    public long RecordTime => Majority.RecordTime(WallMilliseconds);
+
     /// <summary>
     /// The time in which stored work is scheduled, and found due. One fast clock cannot advance it. Work that such a clock has
     /// scheduled for now would otherwise wait for hours, once the clock is corrected. Never 0, which means "not scheduled".

@@ -112,7 +112,7 @@ internal sealed class RecentReplies
     public void Record(in CallIdentity call, ulong version, ReadOnlyMemory<byte> reply, BatchContext batch)
     {
         if (batch.Time.ExpiryTime - ChangedAt >= WindowMilliseconds) Clear();
-        ChangedAt = Math.Max(ChangedAt, batch.Time.WallMilliseconds);
+        ChangedAt = Math.Max(ChangedAt, batch.Time.RecordTime);
         if (reply.Length <= MaxInlineBytes) Entries.Add(new RecordedReply(call.Request, version, reply, RowTime: 0));
         else
         {

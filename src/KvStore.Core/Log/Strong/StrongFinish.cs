@@ -43,7 +43,7 @@ internal sealed class StrongFinish(TransactionStep step) : IRowFunction
                 var key = bucket[reserved.Key];
                 var value = reserved.ApplyTo(key.Value);
                 key.Set(value with { Version = Math.Max(value.Version, (ulong)batch.RewindFloor + 1) });
-                key.Replies.ChangedAt = Math.Max(key.Replies.ChangedAt, batch.Time.WallMilliseconds);
+                key.Replies.ChangedAt = Math.Max(key.Replies.ChangedAt, batch.Time.RecordTime);
                 batch.Charge(key.BytesToWrite(value));
                 answer.Changed.Add((key.Name, value.Exists, key.Value.Version));
             }

@@ -100,7 +100,7 @@ internal sealed class StrongKey
         var (rows, value) = (batch.Rows, Value);
         if (value.Members is not null || LargeCells is not null) value = value with { Members = WritePages(batch) };
         // A tombstone stays for the whole window, even if its change is recorded with another key of the command.
-        if (!value.Exists) Replies.ChangedAt = Math.Max(Replies.ChangedAt, batch.Time.WallMilliseconds);
+        if (!value.Exists) Replies.ChangedAt = Math.Max(Replies.ChangedAt, batch.Time.RecordTime);
         Replies.Trim(rows);
         var record = new StrongRecord(value, Replies);
         if (HasRecord) rows.Put(_row, record.Encode());
