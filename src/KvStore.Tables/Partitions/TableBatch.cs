@@ -35,6 +35,9 @@ internal sealed class TableBatch : IBatchCache
     /// <summary>The leader's time, in milliseconds since 1970 (UTC).</summary>
     public long Now => Batch.Time.WallMilliseconds;
 
+    /// <summary>The time from which a row is retained. Unlike <see cref="Now"/>, one slow clock cannot set it back.</summary>
+    public long RecordTime => Batch.Time.RecordTime;
+
     /// <inheritdoc cref="ReplicaTime.ScheduleTime"/>
     public long ScheduleTime => Batch.Time.ScheduleTime;
 

@@ -58,9 +58,9 @@ internal sealed class StreamShard
     public void Append(ReadOnlyMemory<byte> record)
     {
         if (IsClosed) return;
-        if (First == Next) StreamTask.Schedule(_tables, _tables.Now + Retention, _id);
+        if (First == Next) StreamTask.Schedule(_tables, _tables.RecordTime + Retention, _id);
         var fields = new FieldBuffer(record.Length + 16);
-        fields.Count(_tables.Now);
+        fields.Count(_tables.RecordTime);
         fields.Bytes(record.Span);
         _tables.Rows.Put(_tables.Keys.Shard(_id, Next++), fields.Written);
         WriteHead();
@@ -106,7 +106,7 @@ internal sealed class StreamShard
     {
         if (!IsClosed && _endedSources >= _sources)
         {
-            _closedAt = _tables.Now;
+            _closedAt = _tables.RecordTime;
             if (First == Next) StreamTask.Schedule(_tables, _closedAt + ClosedRetention, _id);
         }
         WriteHead();

@@ -79,8 +79,8 @@ internal sealed class Ledger
 
     private void Record(LedgerRow kind, RequestToken token, ulong number)
     {
-        var (period, fields) = (Math.Max(_tables.Now / Window, _periods.Floor), new FieldBuffer());
-        fields.Count(_tables.Now);
+        var (period, fields) = (Math.Max(_tables.RecordTime / Window, _periods.Floor), new FieldBuffer());
+        fields.Count(_tables.RecordTime);
         fields.Number(number);
         _periods.Put(period, _tables.Keys.Ledger(period, kind, token.Name), fields.Written);
     }

@@ -147,6 +147,20 @@ public sealed class TableTransactionSpec : IAsyncLifetime
     }
 
     [Fact]
+    public async Task A_token_is_remembered_although_its_leader_had_a_slow_clock()
+    {
+        _cluster.ClockLead = TimeSpan.FromHours(-1);
+        await Transfer("token");
+        _cluster.ClockLead = TimeSpan.Zero;
+        _cluster.Settle();
+
+        await Transfer("token");
+
+        _cluster.Settle();
+        await AssertBalances(9, 11);
+    }
+
+    [Fact]
     public async Task A_repeated_decision_whose_reply_has_expired_waits_for_its_commits()
     {
         var decisions = new List<DecideTransaction>();
