@@ -183,6 +183,7 @@ public sealed class JsonValueSerializerSpec
         var counter = new Tally();
         counter.Add();
         AssertRefused(counter, "Tally._count is not stored");
+        AssertRefused(Results.Of(new CountedPage(57)), "Results._page is not stored");
         AssertRefused(new Box<StringBuilder>(new("text")), "StringBuilder.");
         AssertRefused<List<int>>(new Page(), "Page.Total");
     }
@@ -271,10 +272,16 @@ public sealed class JsonValueSerializerSpec
         var players = Enumerable.Range(1, 50).Select(health => new Player { Health = health }).ToList();
         Assert.Equal(50, Copy(players.ToImmutableHashSet()).Count);
         Assert.Equal(50, Copy(new ConcurrentDictionary<int, Player>(players.ToDictionary(one => 97 * one.Health))).Count);
-        Assert.Equal(50, Copy(Drain(new Queue<Player>(players))).Count());
         AssertUnchanged(new Box<byte[]>([1, 2]));
         AssertUnchanged(new Box<JsonElement?>(JsonElement.Parse("""{ "a": [1] }""")));
         Assert.Equal("\uFFFD", Copy(new Box<string>("\uD800")).Content);
+    }
+
+    [Fact]
+    public void A_value_that_cannot_be_compared_with_its_copy_is_refused()
+    {
+        AssertRefused(Drain(new Queue<Player>([new()])), "yields other items each time");
+        AssertRefused(new PriorityQueue<string, int>([("tea", 1)]), "PriorityQueue<String, Int32>");
 
         static IEnumerable<Player> Drain(Queue<Player> queue)
         {

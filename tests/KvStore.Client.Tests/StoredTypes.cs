@@ -143,6 +143,15 @@ internal static partial class StoredTypes
         public int Total { get; }
     }
 
+    internal sealed class Results
+    {
+        private CountedPage _page = [];
+
+        public int Found => _page.Total;
+
+        public static Results Of(CountedPage page) => new() { _page = page };
+    }
+
     internal sealed class Price(decimal amount)
     {
         public decimal Amount { get; } = amount * 1.2m;

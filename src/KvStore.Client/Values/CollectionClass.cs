@@ -11,9 +11,6 @@ internal sealed class CollectionClass
 {
     private static readonly ConcurrentDictionary<Type, CollectionClass> ByType = [];
 
-    /// <summary>The fields that the application's classes add, which a constructor may restore.</summary>
-    private readonly FieldInfo[] _fields;
-
     /// <summary>A member that a collection of another class would not have, or null.</summary>
     private readonly MemberInfo? _added;
 
@@ -21,13 +18,13 @@ internal sealed class CollectionClass
     {
         var interfaces = Array.FindAll(type.GetInterfaces(), TypeNames.IsOfFramework);
         var own = HiddenState.MembersOf(type).Where(member => IsOwn(member) && !HiddenState.IsIgnored(member)).ToList();
-        _fields = [.. HiddenState.DataFieldsOf(type, stored: []).Where(IsOwn)];
+        Fields = [.. HiddenState.DataFieldsOf(type, stored: []).Where(IsOwn)];
         _added = own.OfType<PropertyInfo>().FirstOrDefault(
             property => ReturnsField(property) && !Array.Exists(interfaces, one => one.GetProperty(property.Name) is not null));
 
         // If a base class holds the items, every further field is data beside them.
         var basis = FrameworkBaseOf(type);
-        if (typeof(IEnumerable).IsAssignableFrom(basis)) _added ??= _fields.FirstOrDefault();
+        if (typeof(IEnumerable).IsAssignableFrom(basis)) _added ??= Fields.FirstOrDefault();
         OwnsItems = basis.Namespace is "System.Collections.Generic" or "System.Collections.Concurrent"
             || (basis.IsGenericType && basis.GetGenericTypeDefinition() == typeof(ObservableCollection<>));
         Settable = own.Find(IsSettable) is { } settable ? BesideItems(settable) : null;
@@ -38,6 +35,9 @@ internal sealed class CollectionClass
         bool Implements(Type generic) =>
             Array.Exists(interfaces, one => one.IsGenericType && one.GetGenericTypeDefinition() == generic);
     }
+
+    /// <summary>The fields that the application's classes add, which a constructor may restore.</summary>
+    public FieldInfo[] Fields { get; }
 
     /// <summary>A public field or settable property, which no value of the type can keep; null if it has none.</summary>
     public Loss? Settable { get; }
@@ -57,7 +57,7 @@ internal sealed class CollectionClass
     {
         if (Settable is not null) return Settable;
         var lost = copy.GetType() == collection.GetType()
-            ? HiddenState.FindUnequal(_fields, collection, copy)
+            ? HiddenState.FindUnequal(Fields, collection, copy)
             : _added;
         return lost is null ? null : BesideItems(lost);
     }

@@ -15,9 +15,6 @@ internal static class CollectionItems
     {
         var items = ItemsOf(original);
         var copies = ItemsOf(copy);
-
-        // Writing has consumed a sequence that can be enumerated only once.
-        if (items.Count == 0 && !CollectionClass.Of(original.GetType()).IsCounted) return [];
         if (items.Count != copies.Count) return null;
         if (contract.Kind == JsonTypeInfoKind.Dictionary) return PairByKey(items, copies, contract);
         if (CollectionClass.Of(copy.GetType()).IsSet) return PairByContent(items, copies, contract);

@@ -97,7 +97,9 @@ internal sealed class HiddenState
         if (IsLazy(type)) return type == copy.GetType() && AreEqualLazies(original, copy, compared);
         var isCycle = !compared.Add(original);
         if (isCycle) return true;
-        var areEqual = original is IEnumerable items && copy is IEnumerable others
+
+        // A query may never end, or may call a database.
+        var areEqual = original is IEnumerable items && copy is IEnumerable others && CollectionClass.Of(type).IsCounted
             ? HaveEqualItems(items, others, compared)
             : type == copy.GetType() && FieldsOf(type)
                 .Where(one => IsData(one.FieldType) && !IsIgnored(one))
@@ -109,6 +111,10 @@ internal sealed class HiddenState
     private static bool HaveEqualItems(IEnumerable original, IEnumerable copy, HashSet<object> compared)
     {
         if (!CollectionComparers.AreAlike(original, copy)) return false;
+        var type = original.GetType();
+        var own = CollectionClass.Of(type).Fields;
+        if (own.Length > 0 && type != copy.GetType()) return false;
+        if (!own.All(one => AreEqual(one.GetValue(original), one.GetValue(copy), compared))) return false;
         var items = original.Cast<object?>().ToList();
         var others = copy.Cast<object?>().ToList();
         return items.Count == others.Count && items.Zip(others).All(pair => AreEqual(pair.First, pair.Second, compared));

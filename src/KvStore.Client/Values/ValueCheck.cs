@@ -22,18 +22,17 @@ internal sealed class ValueCheck(JsonContracts contracts)
     /// <param name="member">The member that holds it.</param>
     public Loss? Find(object? value, byte[] json, Type declared, string member)
     {
-        object? copy;
         try
         {
-            copy = JsonSerializer.Deserialize(json, declared, contracts.Options);
+            return Compare(value, JsonSerializer.Deserialize(json, declared, contracts.Options), declared, member);
         }
         catch (Exception failure) when (failure is not OutOfMemoryException)
         {
             // Comparing the value with itself still finds a member of the wrong type, which is the more helpful cause.
+            Ancestors.Clear();
             return Compare(value, value, declared, member)
                 ?? new Loss(member, $"cannot be read back ({failure.Message.TrimEnd('.')})", "Let its type accept this value");
         }
-        return Compare(value, copy, declared, member);
     }
 
     private static bool HasOwnConverter(JsonTypeInfo contract) =>
@@ -136,7 +135,12 @@ internal sealed class ValueCheck(JsonContracts contracts)
                 member, "has a comparer, and would be read with another one",
                 "Let the class create the collection, in a property without a setter");
         if (CollectionClass.Of(value.GetType()).FindLost(value, copy) is { } beside) return beside;
-        if (CollectionItems.Pair(value, copy, contract) is not { } pairs) return Changed(member);
+        if (CollectionItems.Pair(value, copy, contract) is not { } pairs)
+        {
+            return CollectionClass.Of(value.GetType()).IsCounted
+                ? Changed(member)
+                : new Loss(member, "yields other items each time, so they cannot be checked", "Store it as a list");
+        }
         foreach (var (item, counterpart, declared) in pairs)
         {
             if (Compare(item, counterpart, declared, member) is { } loss) return loss;
