@@ -123,6 +123,13 @@ internal sealed class ExportCommand
         }
         if (rdb is { KeysWithSiblings: > 0 and var keys })
             HttpVerb.Remark($"warning: only the latest value was written for {ProgressLine.Count(keys, "key")} with siblings.");
+        if (rdb is not null && end.IdempotentStreams > 0)
+        {
+            HttpVerb.Remark(
+                $"warning: the file lacks the IDMP records of {ProgressLine.Count(end.IdempotentStreams, "stream")}, so an XADD "
+                + "that is repeated after an import adds a second entry. JSON Lines and CSV keep them.");
+            lacksOtherData |= bulk.Filter.Patterns.Count == 0;
+        }
         if (writer is RowWriter { HasLongCell: true })
             HttpVerb.Remark(
                 $"Some values have more than {SpreadsheetText.MaxCell:N0} characters. "
@@ -135,7 +142,7 @@ internal sealed class ExportCommand
                 + $"--bucket {bucket.Name}, and name the databases with --bucket too.");
         if (lacksOtherData)
             HttpVerb.Remark(
-                "the export has all keys, but not the tables, journals or function libraries that are named above. "
+                "the export has all keys, but not the tables, journals, libraries or records that are named above. "
                 + "If you need only the keys, add --match '*'.");
         if (end.LeftOut > 0)
             HttpVerb.Remark(

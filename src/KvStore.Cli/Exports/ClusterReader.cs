@@ -122,8 +122,7 @@ internal sealed class ClusterReader(KvClient client, RetryPolicy retries, Cancel
         using var entries = new MemberSpool(TemporaryFile.Create);
         var stream = new StreamSpool(entries);
         foreach (var cell in cells) stream.Add(cell);
-        foreach (var row in head.With(StreamItem.AllOf(stream.ToContent()).Select(item => item.ToCells()[0]), FileRow.UsualBytes))
-            yield return row;
+        foreach (var row in head.With(stream.ToItems().Select(item => item.ToCells()[0]), FileRow.UsualBytes)) yield return row;
     }
 
     /// <summary>Reads all pages before the first row, because rows that were written cannot be taken back.</summary>

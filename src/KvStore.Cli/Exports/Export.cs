@@ -126,6 +126,7 @@ internal sealed class Export(
         {
             // An import would give the default time to live to a row that says nothing about its expiry.
             output.Write(hasDefaultTtl && row.ExpiresAt == 0 ? row with { IsPermanent = true } : row);
+            if (row.HasIdempotenceState) _place = _place with { IdempotentStreams = _place.IdempotentStreams + 1 };
             values += row.Values;
             bytes += row.Bytes;
             if (row.Sibling > 1 && progress.IsDue)

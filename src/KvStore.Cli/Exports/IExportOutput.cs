@@ -31,4 +31,7 @@ internal readonly record struct ExportPosition(int Bucket, ulong Position, long 
 
     /// <summary>The number of keys that were left out, because they changed during every attempt to read them.</summary>
     public long LeftOut { get; init; }
+
+    /// <summary>The number of streams that have settings and records of IDMP, which not every format can hold.</summary>
+    public long IdempotentStreams { get; init; }
 }

@@ -1,5 +1,6 @@
 using System.Globalization;
 using KvStore.Commands.Dumps;
+using KvStore.Commands.Streams;
 using KvStore.Core.Buckets;
 using KvStore.Core.Cells;
 using KvStore.Core.Identity;
@@ -33,6 +34,10 @@ internal sealed record FileRow(BucketName? Bucket, Key Key, ReadOnlyMemory<byte>
     /// <summary>The number of values, for reports. Each member, or item of a stream, counts as one.</summary>
     public int Values =>
         Math.Max(1, Type == ObjectType.Stream ? Members.Count(cell => StreamItem.Of(cell) is not null) : Members.Count);
+
+    /// <summary>Whether it is the row of a stream that has its settings of IDMP.</summary>
+    public bool HasIdempotenceState =>
+        Type == ObjectType.Stream && Members.Any(static cell => cell.Name.Span.SequenceEqual(IdempotenceState.CellName));
 
     public long Bytes => Value.Length + (Members.Count == 0 ? 0 : Members.Sum(BytesOf));
 

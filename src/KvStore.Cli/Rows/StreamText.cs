@@ -45,6 +45,17 @@ internal static class StreamText
                 json.WriteNumber("delivered_at", delivery.DeliveredAt);
                 json.WriteNumber("deliveries", delivery.Deliveries);
                 break;
+            case StreamItem.Idempotence { Value: var state }:
+                json.WriteNumber("idmp_duration", state.Seconds);
+                json.WriteNumber("idmp_maxsize", state.Size);
+                json.WriteNumber("iids_added", state.Added);
+                json.WriteNumber("iids_duplicates", state.Duplicates);
+                break;
+            case StreamItem.IdempotentAdd add:
+                json.WriteString("producer_hash", Convert.ToHexStringLower(add.Name.Producer.Span));
+                json.WriteString("iid_hash", Convert.ToHexStringLower(add.Name.Message.Span));
+                json.WriteString("added", $"{add.Id}");
+                break;
         }
         json.WriteEndObject();
     }
@@ -55,6 +66,11 @@ internal static class StreamText
     {
         if (Has("id"))
             return new StreamItem.Entry(StreamEntry.Of(Id("id"), [.. item.GetProperty("fields").EnumerateArray().Select(Bytes)]));
+        if (Has("added")) return new StreamItem.IdempotentAdd(new AddName(Hash("producer_hash"), Hash("iid_hash")), Id("added"));
+        if (Has("idmp_duration"))
+            return new StreamItem.Idempotence(new IdempotenceState(
+                Number("idmp_duration", 0), Number("idmp_maxsize", IdempotenceState.Default.Size), Number("iids_added", 0),
+                Number("iids_duplicates", 0)));
         if (!Has("group"))
             return new StreamItem.Counters(
                 Id("last_id"), Has("max_deleted_id") ? Id("max_deleted_id") : StreamId.Zero, Number("entries_added", 0));
@@ -73,6 +89,13 @@ internal static class StreamText
 
         StreamId Id(string name) => StreamId.Parse(Encoding.UTF8.GetBytes(MembersText.TextOf(item.GetProperty(name))))
             ?? throw Wrong(name, "an ID such as \"1526919030474-0\"");
+
+        byte[] Hash(string name)
+        {
+            var digits = MembersText.TextOf(item.GetProperty(name));
+            var isHash = digits.Length == 2 * AddName.HashSize && digits.All(char.IsAsciiHexDigit);
+            return isHash ? Convert.FromHexString(digits) : throw Wrong(name, $"{2 * AddName.HashSize} hexadecimal digits");
+        }
 
         long Number(string name, long otherwise) => !item.TryGetProperty(name, out var found) ? otherwise
             : found.ValueKind == JsonValueKind.Number && found.TryGetInt64(out var number) && number >= Math.Min(otherwise, 0)

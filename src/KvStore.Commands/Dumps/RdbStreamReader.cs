@@ -44,7 +44,8 @@ internal sealed class RdbStreamReader(PayloadReader reader, RdbType type)
         {
             foreach (var item in Group(counters)) yield return item;
         }
-        if (type >= RdbType.Stream4) SkipIdempotentProducers();
+        if (type < RdbType.Stream4) yield break;
+        foreach (var item in Idempotence()) yield return item;
     }
 
     private StreamItem.Counters Counters()
@@ -91,19 +92,20 @@ internal sealed class RdbStreamReader(PayloadReader reader, RdbType type)
     private long EntriesThrough(StreamId id, StreamItem.Counters stream) =>
         _length == 0 || id < _first ? 0 : id == stream.LastId ? _length : id == _first ? 1 : GroupPosition.Unknown;
 
-    private void SkipIdempotentProducers()
+    private IEnumerable<StreamItem> Idempotence()
     {
-        UnsupportedValues.SkipNumbers(reader, 2); // their settings
+        var seconds = AtLeast(0);
+        var size = AtLeast(0);
         for (var producers = reader.Length(); producers > 0; producers--)
         {
-            reader.Text();
+            var producer = reader.Text();
             for (var left = reader.Length(); left > 0; left--)
-            {
-                reader.Text(); // the producer's ID of an entry
-                Id();
-            }
+                yield return new StreamItem.IdempotentAdd(AddName.Of(producer, message: reader.Text()), Id());
         }
-        UnsupportedValues.SkipNumbers(reader, 2); // their counters
+        var state = new IdempotenceState(seconds, size, Added: AtLeast(0), Duplicates: AtLeast(0));
+
+        // Redis writes these fields for every stream. With their cell, XINFO STREAM has fields that older clients reject.
+        if (state != IdempotenceState.Default) yield return new StreamItem.Idempotence(state);
     }
 
     private long AtLeast(long least) =>

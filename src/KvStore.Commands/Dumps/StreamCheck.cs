@@ -11,6 +11,7 @@ internal sealed class StreamCheck
     private ReadOnlyMemory<byte>? _group;
     private StreamId _last;
     private bool _hasCounters;
+    private bool _hasIdempotence;
 
     /// <summary>The problem if the stream ends here, or null.</summary>
     public string? ProblemAtEnd => _hasCounters ? null : "The entries of a stream must be followed by an item with its last ID.";
@@ -26,6 +27,8 @@ internal sealed class StreamCheck
         StreamItem.Pending pending
             when IsCurrent(pending.GroupName) && (pending.Value.IsReleased || _consumers.Contains(pending.Value.Consumer)) =>
             _pending.Add(pending.Value.Id) ? null : $"The entry {pending.Value.Id} is pending twice in one group.",
+        StreamItem.Idempotence { Value: var state } => ProblemAtEnd ?? Add(state),
+        StreamItem.IdempotentAdd => ProblemAtEnd,
         _ => "A consumer must follow its group, and a pending entry must follow its consumer.",
     };
 
@@ -53,6 +56,16 @@ internal sealed class StreamCheck
         _consumers.Clear();
         _pending.Clear();
         return _groups.Add(group.Name) ? null : "A stream has the same group twice.";
+    }
+
+    private string? Add(IdempotenceState state)
+    {
+        if (_hasIdempotence) return "A stream has one item with the settings of IDMP.";
+        _hasIdempotence = true;
+        return state.IsValid
+            ? null
+            : $"The duration of IDMP must be from 1 to {IdempotenceState.MaxSeconds:N0} seconds, "
+                + $"and its size from 1 to {IdempotenceState.MaxSize:N0}.";
     }
 
     private bool IsCurrent(ReadOnlyMemory<byte> group) => _group is { } current && current.Span.SequenceEqual(group.Span);

@@ -6,7 +6,8 @@ namespace KvStore.Commands.Dumps;
 
 /// <summary>
 /// A stream in the form in which files hold it: a sequence of small items, so that it need not fit in memory. The entries come
-/// first, then the counters, then each group with its consumers and pending entries. A closed set.
+/// first, then the counters, then each group with its consumers and pending entries, and last what it keeps for
+/// <see cref="IdempotentAdds"/>. A closed set.
 /// </summary>
 internal abstract record StreamItem
 {
@@ -16,6 +17,9 @@ internal abstract record StreamItem
 
     /// <summary>Whether a cell is an entry.</summary>
     public static bool IsEntry(Member cell) => cell.Name.Span.SequenceCompareTo(CellNames.Header) < 0;
+
+    /// <summary>Whether a cell is one of <see cref="IdempotentAdds"/>.</summary>
+    public static bool IsOfIdempotence(Member cell) => cell.Name.Span[0] >= CellNames.IdempotenceKind;
 
     public static IEnumerable<StreamItem> AllOf(StreamContent stream)
     {
@@ -29,7 +33,7 @@ internal abstract record StreamItem
         }
     }
 
-    /// <summary>Decodes a cell. Returns null for one of an index or of <see cref="IdempotentAdds"/>.</summary>
+    /// <summary>Decodes a cell. Returns null for one of an index.</summary>
     public static StreamItem? Of(Member cell)
     {
         if (IsEntry(cell)) return new Entry(StreamEntry.Of(cell));
@@ -38,7 +42,7 @@ internal abstract record StreamItem
             var header = StreamHeader.Decode(cell.Name[CellNames.Header.Length..]);
             return new Counters(header.LastId, header.MaxDeletedId, header.EntriesAdded);
         }
-        if (cell.Name.Span[0] >= CellNames.IdempotenceKind) return null;
+        if (IsOfIdempotence(cell)) return OfIdempotence(cell);
         var group = CellNames.GroupOf(cell);
         if (PrefixOf(CellNames.Consumers(group)) is { } consumers) return new GroupConsumer(group, Consumer.Of(cell, consumers));
         if (PrefixOf(CellNames.Pending(group)) is { } pending) return new Pending(group, PendingEntry.Of(cell, pending));
@@ -60,8 +64,18 @@ internal abstract record StreamItem
         Group group => Named(CellNames.Group(group.Name.Span), GroupPosition.At(group.LastId, group.EntriesRead).Encode()),
         GroupConsumer consumer => [consumer.Value.ToCell(consumer.GroupName.Span)],
         Pending pending => pending.Value.ToCells(pending.GroupName.Span),
+        Idempotence state => [state.Value.ToCell()],
+        IdempotentAdd add => Array.ConvertAll(IdempotentAdds.CellsOf(add.Name, add.Id), name => new Member(name, default)),
         _ => throw new UnreachableException(),
     };
+
+    private static StreamItem? OfIdempotence(Member cell)
+    {
+        if (cell.Name.Span[0] == CellNames.IdempotenceKind) return new Idempotence(IdempotenceState.Of(cell));
+        if (cell.Name.Span[0] != CellNames.AddByNameKind) return null;
+        var (name, id) = IdempotentAdds.AdditionOf(cell);
+        return new IdempotentAdd(name, id);
+    }
 
     private static Member[] Named(ReadOnlySpan<byte> prefix, byte[] state) =>
         [new Member((byte[])[.. prefix, .. state], default)];
@@ -75,4 +89,8 @@ internal abstract record StreamItem
     public sealed record GroupConsumer(ReadOnlyMemory<byte> GroupName, Consumer Value) : StreamItem;
 
     public sealed record Pending(ReadOnlyMemory<byte> GroupName, PendingEntry Value) : StreamItem;
+
+    public sealed record Idempotence(IdempotenceState Value) : StreamItem;
+
+    public sealed record IdempotentAdd(AddName Name, StreamId Id) : StreamItem;
 }

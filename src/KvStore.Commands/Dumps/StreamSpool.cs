@@ -15,6 +15,7 @@ internal sealed class StreamSpool(MemberSpool entries)
     private readonly List<(uint Range, long Start)> _runs = [];
 
     private readonly List<Member> _others = [];
+    private readonly List<StreamItem> _idempotence = [];
     private StreamId _highest;
 
     /// <summary>Adds a cell. Entries must come in the order of their names.</summary>
@@ -22,7 +23,9 @@ internal sealed class StreamSpool(MemberSpool entries)
     {
         if (!StreamItem.IsEntry(cell))
         {
-            if (StreamItem.Of(cell) is not null) _others.Add(cell);
+            if (StreamItem.Of(cell) is not { } item) return;
+            if (StreamItem.IsOfIdempotence(cell)) _idempotence.Add(item);
+            else _others.Add(cell);
             return;
         }
         var entry = StreamEntry.Of(cell);
@@ -30,6 +33,9 @@ internal sealed class StreamSpool(MemberSpool entries)
         _highest = StreamId.Max(_highest, entry.Id);
         entries.Add(cell);
     }
+
+    /// <summary>Returns the items of <see cref="ToContent"/>, and those that the encodings of Redis 7 cannot hold.</summary>
+    public IEnumerable<StreamItem> ToItems() => StreamItem.AllOf(ToContent()).Concat(_idempotence);
 
     /// <summary>Returns the stream. Its entries can be read until the spool is disposed.</summary>
     public StreamContent ToContent()

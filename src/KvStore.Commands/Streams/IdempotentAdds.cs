@@ -1,5 +1,4 @@
 using KvStore.Commands.Objects;
-using KvStore.Core.Binary;
 using KvStore.Core.Objects;
 using static KvStore.Commands.Streams.CellNames;
 
@@ -12,24 +11,19 @@ namespace KvStore.Commands.Streams;
 /// </summary>
 internal sealed class IdempotentAdds
 {
-    private const int DefaultSeconds = 100, MaxSeconds = 86_400, DefaultSize = 100, MaxSize = 10_000, FewExpired = 8;
-
-    private static readonly byte[] StateName = [IdempotenceKind];
+    private const int FewExpired = 8;
 
     private readonly ObjectDraft _cells;
-    private long _seconds = DefaultSeconds, _size = DefaultSize, _added, _duplicates;
+    private IdempotenceState _state;
 
     public IdempotentAdds(StreamDraft stream)
     {
         _cells = stream.Cells;
-        if (_cells.Find(StateName) is not { } state) return;
-        var reader = new FieldReader(state.Value);
-        (_seconds, _size) = (reader.Count(MaxSeconds), reader.Count(MaxSize));
-        (_added, _duplicates) = (reader.Count(long.MaxValue), reader.Count(long.MaxValue));
+        _state = _cells.Find(IdempotenceState.CellName) is { } cell ? IdempotenceState.Of(cell) : IdempotenceState.Default;
     }
 
     /// <summary>The lowest ID that is still remembered.</summary>
-    private StreamId Oldest => new((ulong)Math.Max(0, _cells.At.ExpiryTime - 1000 * _seconds), 0);
+    private StreamId Oldest => new((ulong)Math.Max(0, _cells.At.ExpiryTime - 1000 * _state.Seconds), 0);
 
     /// <summary>XCFGSET: <c>key [IDMP-DURATION seconds] [IDMP-MAXSIZE count]</c></summary>
     public static OnObject Configure(Arguments arguments) => cells =>
@@ -40,14 +34,14 @@ internal sealed class IdempotentAdds
         for (var i = 1; i < arguments.Count; i += 2)
         {
             if (i + 1 == arguments.Count) throw RefusedException.Syntax();
-            if (arguments.Either(i, "IDMP-MAXSIZE", "IDMP-DURATION")) size = SettingAt(arguments, i, size, MaxSize, "entries");
-            else seconds = SettingAt(arguments, i, seconds, MaxSeconds, "seconds");
+            var isSize = arguments.Either(i, "IDMP-MAXSIZE", "IDMP-DURATION");
+            if (isSize) size = SettingAt(arguments, i, size, IdempotenceState.MaxSize, "entries");
+            else seconds = SettingAt(arguments, i, seconds, IdempotenceState.MaxSeconds, "seconds");
         }
         var adds = new IdempotentAdds(new StreamDraft(cells));
-        var settings = (seconds ?? adds._seconds, size ?? adds._size);
-        if (settings != (adds._seconds, adds._size)) cells.Remove(new RankRange(cells.Seek([AddByNameKind]), cells.Count));
-        (adds._seconds, adds._size) = settings;
-        adds.WriteState();
+        var changed = adds._state with { Seconds = seconds ?? adds._state.Seconds, Size = size ?? adds._state.Size };
+        if (changed != adds._state) cells.Remove(new RankRange(cells.Seek([AddByNameKind]), cells.Count));
+        adds.Write(changed);
         return Reply.Ok;
     };
 
@@ -74,8 +68,7 @@ internal sealed class IdempotentAdds
     public StreamId? Repeat(AddName name)
     {
         if (Find(name) is not { } id) return null;
-        _duplicates++;
-        WriteState();
+        Write(_state with { Duplicates = _state.Duplicates + 1 });
         return id;
     }
 
@@ -86,17 +79,17 @@ internal sealed class IdempotentAdds
         foreach (var old in _cells.Walk(expired).Take(FewExpired).Select(cell => cell.Name))
             Forget(new AddName(old[^(2 * Hash)..^Hash], old[^Hash..]), StreamId.Read(old.Span[1..]));
         var own = _cells.Under([AddByProducerKind, .. name.Producer.Span]);
-        foreach (var old in _cells.Walk(own with { End = Math.Max(own.Start, own.End + 1 - _size) }).Select(cell => cell.Name))
+        var surplus = own with { End = Math.Max(own.Start, own.End + 1 - _state.Size) };
+        foreach (var old in _cells.Walk(surplus).Select(cell => cell.Name))
             Forget(name with { Message = old[^Hash..] }, StreamId.Read(old.Span[(1 + Hash)..]));
         foreach (var cell in CellsOf(name, id)) _cells.Put(cell);
-        _added++;
-        WriteState();
+        Write(_state with { Added = _state.Added + 1 });
     }
 
     /// <summary>Returns the fields of XINFO STREAM. Older clients reject them, so a stream has none until it uses IDMP.</summary>
     public (string, Reply)[] Describe()
     {
-        if (!_cells.Has(StateName)) return [];
+        if (!_cells.Has(IdempotenceState.CellName)) return [];
         var (all, producers) = (_cells.Under([AddByProducerKind]), 0L);
         for (var rank = all.Start; rank < all.End;)
         {
@@ -106,10 +99,10 @@ internal sealed class IdempotentAdds
         }
         return
         [
-            ("idmp-duration", MemberReplies.Of(_seconds)), ("idmp-maxsize", MemberReplies.Of(_size)),
+            ("idmp-duration", MemberReplies.Of(_state.Seconds)), ("idmp-maxsize", MemberReplies.Of(_state.Size)),
             ("pids-tracked", MemberReplies.Of(producers)),
             ("iids-tracked", MemberReplies.Of(_cells.Between([AddByTimeKind], Oldest, StreamId.Highest).Count)),
-            ("iids-added", MemberReplies.Of(_added)), ("iids-duplicates", MemberReplies.Of(_duplicates)),
+            ("iids-added", MemberReplies.Of(_state.Added)), ("iids-duplicates", MemberReplies.Of(_state.Duplicates)),
         ];
     }
 
@@ -121,12 +114,16 @@ internal sealed class IdempotentAdds
             : throw new RefusedException($"{arguments.Option(index)} must be between 1 and {most} {unit}");
     }
 
-    private static byte[][] CellsOf(AddName name, StreamId id) =>
+    /// <summary>Returns the names of an addition's cells. The first is the one that <see cref="AdditionOf"/> decodes.</summary>
+    public static byte[][] CellsOf(AddName name, StreamId id) =>
     [
         [AddByNameKind, .. name.Producer.Span, .. name.Message.Span, .. id.ToBytes()],
         [AddByProducerKind, .. name.Producer.Span, .. id.ToBytes(), .. name.Message.Span],
         [AddByTimeKind, .. id.ToBytes(), .. name.Producer.Span, .. name.Message.Span],
     ];
+
+    public static (AddName Name, StreamId Id) AdditionOf(Member cell) =>
+        (new AddName(cell.Name.Slice(1, AddName.HashSize), cell.Name.Slice(1 + AddName.HashSize, AddName.HashSize)), IdOf(cell));
 
     private StreamId? Find(AddName name)
     {
@@ -139,10 +136,9 @@ internal sealed class IdempotentAdds
         foreach (var cell in CellsOf(name, id)) _cells.Remove(cell);
     }
 
-    private void WriteState()
+    private void Write(IdempotenceState state)
     {
-        var fields = new FieldBuffer();
-        foreach (var number in new[] { _seconds, _size, _added, _duplicates }) fields.Count(number);
-        _cells.Put(StateName, fields.Written);
+        _state = state;
+        _cells.Put(IdempotenceState.CellName, state.ToCell().Value);
     }
 }

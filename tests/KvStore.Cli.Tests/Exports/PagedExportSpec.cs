@@ -60,5 +60,20 @@ public sealed class PagedExportSpec : IAsyncLifetime
         await _node.Says($"export {_node.PathOf("some.jsonl")} --match *59?", "exported: 10 keys");
     }
 
+    [Fact]
+    public async Task An_export_keeps_the_records_of_idempotent_additions_or_says_that_it_cannot()
+    {
+        const string Add = "XADD stream IDMP producer message * f v";
+        var first = _node.Ask("default", Add);
+
+        await _node.Kv($"export {_node.PathOf("all.csv")}");
+        var rdb = await _node.IsIncomplete($"export {_node.PathOf("all.rdb")}");
+        _node.Ask("default", "DEL stream");
+        await _node.Kv($"import {_node.PathOf("all.csv")} --yes");
+
+        Assert.Equal(first, _node.Ask("default", Add));
+        Assert.Contains("IDMP records of 1 stream", rdb, StringComparison.Ordinal);
+    }
+
     private string[] LinesOf(string name) => [.. File.ReadLines(_node.PathOf(name)).Order(StringComparer.Ordinal)];
 }

@@ -96,6 +96,8 @@ internal static class TestRows
             new StreamItem.Group(group, id, random.Next(-1, 2)),
             new StreamItem.GroupConsumer(group, new Consumer(name, random.Next(), random.Next(-1, 2))),
             new StreamItem.Pending(group, new PendingEntry(id, name, random.Next(), random.Next(3))),
+            new StreamItem.Idempotence(new IdempotenceState(random.Next(1, 999), random.Next(1, 999), random.Next(), 1)),
+            new StreamItem.IdempotentAdd(AddName.Of(group, name), id),
         ];
         return items.SelectMany(item => item.ToCells());
     }

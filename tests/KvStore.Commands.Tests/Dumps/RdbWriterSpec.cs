@@ -18,6 +18,24 @@ public sealed class RdbWriterSpec : IDisposable
 
     [Fact]
     [Trait("Run", "Release")]
+    public async Task An_addition_that_Redis_has_recorded_is_recognized_after_a_restore()
+    {
+        using var source = await RedisServer.Start();
+        using var redis = new RawRedis(source.Port);
+        var keys = new TestKeys();
+        redis.Ask("XADD", "s", "1-1", "f", "v");
+        redis.Ask("XCFGSET", "s", "IDMP-DURATION", "5000", "IDMP-MAXSIZE", "7");
+        var first = redis.Ask("XADD", "s", "IDMP", "producer", "message", "*", "f", "v");
+
+        Ask(keys, "RESTORE", "s", "0", Content(redis.Ask("DUMP", "s")));
+
+        Assert.Equal(first, Ask(keys, "XADD", "s", "IDMP", "producer", "message", "*", "f", "v"));
+        var info = Ask(keys, "XINFO", "STREAM", "s");
+        Assert.Matches(@"idmp-duration\s+:5000\s+\S+\s+idmp-maxsize\s+:7\s[\s\S]*iids-added\s+:1\s", info);
+    }
+
+    [Fact]
+    [Trait("Run", "Release")]
     public async Task Keys_of_Redis_return_to_it_unchanged()
     {
         using var source = await RedisServer.Start("--sanitize-dump-payload", "yes");

@@ -1,4 +1,5 @@
 using KvStore.Commands.Dumps;
+using KvStore.Core.Objects;
 
 namespace KvStore.Commands.Tests.Streams;
 
@@ -58,6 +59,24 @@ public sealed class StreamRetriesSpec
         Assert.DoesNotMatch("^-", Ask(2, line));
         var check = new StreamCheck();
         Assert.All(_keys["s"].Members!.From(0).Select(StreamItem.Of).OfType<StreamItem>(), item => Assert.Null(check.Add(item)));
+    }
+
+    [Fact]
+    public void A_stream_that_is_built_from_its_exported_items_recognizes_a_repeated_addition()
+    {
+        Ask(1, "XADD s 1 f v");
+        Ask(1, "XCFGSET s IDMP-DURATION 5000");
+        var first = Ask(2, "XADD s IDMP p i * f v");
+        var info = Ask(2, "XINFO STREAM s");
+        using var entries = new MemberSpool(() => throw new InvalidOperationException("A small stream needs no file."));
+        var spool = new StreamSpool(entries);
+        foreach (var cell in _keys["s"].Members!.From(0)) spool.Add(cell);
+
+        var cells = spool.ToItems().SelectMany(item => item.ToCells()).OrderBy(cell => cell.Name, BytesComparer.Order);
+        _keys["s"] = KeyValue.Of(Members.OfSorted(ObjectType.Stream, cells));
+
+        Assert.Equal(info, Ask(2, "XINFO STREAM s"));
+        Assert.Equal(first, Ask(1_000_000, "XADD s IDMP p i * f v"));
     }
 
     private string Ask(long now, string line) =>
