@@ -55,6 +55,24 @@ public sealed class ResentWritesSpec : ApplicationScript
         nodes: 4);
 
     [Fact]
+    public void A_resent_write_is_applied_while_only_a_primary_is_down() => Run(
+        async app =>
+        {
+            var primaries = await WarmUp(app);
+            Cluster.Crash(primaries[0], CrashKind.Reset);
+            await World.Delay(8 * Second);
+            var resent = new ClientProtocol.Put(new RequestId(99, 1), Written, "v"u8.ToArray(), 5 * Second)
+            {
+                SinceFirstAttempt = Second,
+            };
+
+            var done = await Cluster.Coordinator(primaries[1])!.Ask<ClientProtocol.PutDone>(resent, Timeout.InfiniteTimeSpan);
+
+            Assert.Equal(RequestResult.Done, done.Result);
+        },
+        nodes: 5);
+
+    [Fact]
     public void A_side_without_the_majority_accepts_a_new_write_but_not_a_resent_one() => Run(
         async app =>
         {

@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using KvStore.Core.Causality;
 using KvStore.Core.Coordination;
 using KvStore.Core.Elections;
@@ -24,6 +25,12 @@ internal sealed class EarlierWriteSearch(RequestId request, EarlierAttempts earl
     /// <summary>The primaries that would remember an earlier attempt if they had led or accepted it.</summary>
     private readonly HashSet<NodeId> _witnesses = [];
 
+    /// <summary>The fallbacks that have replied, and are therefore on this side of any network partition.</summary>
+    private readonly HashSet<NodeId> _presentFallbacks = [];
+
+    private ImmutableArray<NodeId> _unaskedFallbacks = [];
+    private bool _needsFallbacks;
+
     public IEnumerable<NodeId> Targets => start.PreferenceList.AllPrimaries.Where(_awaited.Contains);
 
     /// <summary>The attempt's dot, and a state that contains or supersedes it, which the leader's replica must merge.</summary>
@@ -39,6 +46,20 @@ internal sealed class EarlierWriteSearch(RequestId request, EarlierAttempts earl
         _answered.Add(from.Node);
         if (from.IntactFor >= earlier.MaxAge(now)) _witnesses.Add(from.Node);
         if ((SiblingView.FindRequest(state, request)?.Dot ?? remembered) is { } dot) Found ??= (dot, state);
+    }
+
+    /// <summary>Returns the fallbacks that the driver must read now, because <see cref="MayWrite"/> waits for them.</summary>
+    public ImmutableArray<NodeId> TakeFallbacksToAsk()
+    {
+        var fallbacks = _unaskedFallbacks;
+        _unaskedFallbacks = [];
+        return fallbacks;
+    }
+
+    public void OnFallbackAnswer(NodeId from)
+    {
+        _awaited.Remove(from);
+        _presentFallbacks.Add(from);
     }
 
     public void OnRefused(NodeId from) => _awaited.Remove(from);
@@ -57,10 +78,22 @@ internal sealed class EarlierWriteSearch(RequestId request, EarlierAttempts earl
         if (!missing.IsEmpty) return missing.Any(_awaited.Contains) ? null : false;
 
         // Without the proof, an attempt may have been read and then deleted. A second version would undo that delete.
-        var isRuledOut = earlier.IsCoveredBy(_witnesses.Contains, view.PreferenceList) && !MayBeOnOtherSide(view);
+        var isCovered = earlier.IsCoveredBy(_witnesses.Contains, view.PreferenceList);
+        var isRuledOut = isCovered && !MayBeOnOtherSide(view);
         if (isRuledOut) return true;
-        if (_awaited.Any(view.IsRoutable)) return null;
+        if (isCovered && !_needsFallbacks) AwaitFallbacks(view);
+        if (_awaited.Any(MayStillReply)) return null;
         return false;
+
+        bool MayStillReply(NodeId node) => view.PreferenceList.IsPrimary(node) ? view.IsRoutable(node) : view.IsHealthy(node);
+    }
+
+    /// <summary>A fallback that is cut off seems healthy for a while, so only its reply shows on which side it is.</summary>
+    private void AwaitFallbacks(PartitionView view)
+    {
+        _needsFallbacks = true;
+        _unaskedFallbacks = [.. view.PreferenceList.Fallbacks.Where(view.IsHealthy)];
+        _awaited.UnionWith(_unaskedFallbacks);
     }
 
     /// <summary>
@@ -73,6 +106,6 @@ internal sealed class EarlierWriteSearch(RequestId request, EarlierAttempts earl
         var list = view.PreferenceList;
         return list.AllPrimaries.Any(IsSilent) && list.Fallbacks.Any(IsSilent) && list.HasSitesFor(quorum, IsSilent);
 
-        bool IsSilent(NodeId node) => list.IsPrimary(node) ? !_witnesses.Contains(node) : !view.IsHealthy(node);
+        bool IsSilent(NodeId node) => list.IsPrimary(node) ? !_witnesses.Contains(node) : !_presentFallbacks.Contains(node);
     }
 }

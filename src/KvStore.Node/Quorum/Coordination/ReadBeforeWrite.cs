@@ -40,6 +40,10 @@ internal sealed class ReadBeforeWrite(
 
     private PartitionView View => new(preferenceList, context.IsRoutable, context.IsSlow, context.Alarms.Now);
 
+    /// <summary>Only the fact of a fallback's reply counts.</summary>
+    private ReplicaProtocol.ReadReplica RequestOfFallback =>
+        new(_request.Epoch, _request.Partition, put.Key, put.Budget) { OmitsValues = true, IsInspection = true };
+
     /// <param name="earlier">The attempts to search for, or null.</param>
     /// <param name="quorum">The write's quorum.</param>
     /// <param name="readsVersions">Whether to collect the versions that the write must supersede.</param>
@@ -58,13 +62,17 @@ internal sealed class ReadBeforeWrite(
             // An earlier attempt is replicated again, which needs its value.
             OmitsValues = _search is null,
         };
-        if (_search is not null) Ask(_search.Targets);
+        if (_search is not null) Ask(_search.Targets, _request);
         Review();
     }
 
     public void OnMessage(object message)
     {
-        if (message is ReplicaProtocol.ReplicaRead read)
+        if (message is ReplicaProtocol.ReplicaRead { Node: var fallback } && !preferenceList.IsPrimary(fallback))
+        {
+            _search?.OnFallbackAnswer(fallback);
+        }
+        else if (message is ReplicaProtocol.ReplicaRead read)
         {
             _search?.OnAnswer(new Witness(read.Node, read.IntactFor), read.Answer.Set, read.EarlierDot, context.Alarms.Now);
             _overwrite?.OnAnswer(read.Node, read.Answer);
@@ -75,7 +83,7 @@ internal sealed class ReadBeforeWrite(
             if (refused.Refusal == Refusal.StaleEpoch)
                 context.RingOwner.Tell(new RingCommands.EpochSeen(refused.Node, refused.Epoch));
             _search?.OnRefused(refused.Node);
-            _overwrite?.OnRefused(refused.Node, refused.Refusal);
+            if (preferenceList.IsPrimary(refused.Node)) _overwrite?.OnRefused(refused.Node, refused.Refusal);
         }
         Review();
     }
@@ -89,7 +97,8 @@ internal sealed class ReadBeforeWrite(
         if (MayWrite is null)
         {
             // A search has asked every reachable primary already.
-            if (_search is null) Ask(_overwrite!.TakeTargets(View));
+            if (_search is null) Ask(_overwrite!.TakeTargets(View), _request);
+            else Ask(_search.TakeFallbacksToAsk(), RequestOfFallback);
             context.Alarms.Set(ref _review, context.Timeouts.SlowNode / 5, self);
             return;
         }
@@ -100,9 +109,9 @@ internal sealed class ReadBeforeWrite(
             self);
     }
 
-    private void Ask(IEnumerable<NodeId> nodes)
+    private void Ask(IEnumerable<NodeId> nodes, ReplicaProtocol.ReadReplica request)
     {
-        foreach (var node in nodes) context.ReplicaOf(node, preferenceList.Partition, preferenceList.Epoch).Tell(_request, self);
+        foreach (var node in nodes) context.ReplicaOf(node, preferenceList.Partition, preferenceList.Epoch).Tell(request, self);
     }
 
     private bool? Decide(PartitionView view)
