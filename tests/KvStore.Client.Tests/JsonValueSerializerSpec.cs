@@ -43,6 +43,8 @@ public sealed class JsonValueSerializerSpec
         AssertRefused<IReadOnlyDictionary<string, int>>(
             new Dictionary<string, int>(StringComparer.OrdinalIgnoreCase).AsReadOnly(), "has a comparer");
         AssertRefused<Dictionary<string, string>>(new Headers(), "has a comparer");
+        AssertRefused(new Ranking(isDescending: true) { Scores = { 1, 2 } }, "Ranking.Scores has a comparer");
+        AssertUnchanged(new Ranking { Scores = { 1, 2 } });
         AssertUnchanged(new Headers { ["Accept"] = "*" });
         AssertUnchanged(new Catalog(new(StringComparer.Ordinal) { ["Tea"] = 3 }));
         AssertUnchanged(new SortedSet<string> { "tea" });

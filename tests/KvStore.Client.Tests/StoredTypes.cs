@@ -199,6 +199,16 @@ internal static partial class StoredTypes
         private static string Prefixed(string name) => $"app:{name}";
     }
 
+    internal sealed class Ranking(bool isDescending)
+    {
+        public Ranking()
+            : this(isDescending: false)
+        {
+        }
+
+        public SortedSet<int> Scores { get; } = new(Comparer<int>.Create((a, b) => isDescending ? b - a : a - b));
+    }
+
     internal sealed class Headers() : Dictionary<string, string>(StringComparer.OrdinalIgnoreCase);
 
     internal sealed class Letter

@@ -15,7 +15,7 @@ internal static class CollectionComparers
         var other = CustomOf(copy);
 
         // A constructor may create a new comparer each time, and few comparers override Equals.
-        return Equals(comparer, other) || (comparer is not StringComparer && comparer?.GetType() == other?.GetType());
+        return Equals(comparer, other) || HiddenState.AreEqualComparers(comparer, other);
     }
 
     /// <summary>Creates a collection of the same type and with the same comparer; null if no constructor can.</summary>
@@ -47,6 +47,9 @@ internal static class CollectionComparers
         const BindingFlags Protected = BindingFlags.Instance | BindingFlags.NonPublic;
         if ((collection.GetProperty("Dictionary", Protected) ?? collection.GetProperty("Set", Protected)) is { } wrapped)
             return new Source(wrapped, Default: null) { IsWrapper = true };
+
+        // Hashtable does the same with its comparer, which is null by default.
+        if (collection.GetProperty("EqualityComparer", Protected) is { } untyped) return new Source(untyped, Default: null);
         var property = collection.GetProperty("Comparer") ?? collection.GetProperty("KeyComparer");
         if (property?.PropertyType.GenericTypeArguments is not [var key]) return null;
         var sorts = property.PropertyType.GetGenericTypeDefinition() == typeof(IComparer<>);

@@ -42,6 +42,14 @@ internal sealed class HiddenState
         member.GetCustomAttribute<JsonIgnoreAttribute>() is { Condition: JsonIgnoreCondition.Always }
         || member.IsDefined(typeof(NonSerializedAttribute));
 
+    /// <summary>Compares two comparers by all their fields. Unlike in a value, delegates count.</summary>
+    public static bool AreEqualComparers(object? comparer, object? other)
+    {
+        if (comparer is null || comparer.GetType() != other?.GetType()) return false;
+        var compared = new HashSet<object>(ReferenceEqualityComparer.Instance) { comparer };
+        return FieldsOf(comparer.GetType()).All(one => AreEqual(one.GetValue(comparer), one.GetValue(other), compared));
+    }
+
     /// <summary>Returns one of these fields that differs between two objects of one type, or null.</summary>
     public static FieldInfo? FindUnequal(IReadOnlyList<FieldInfo> fields, object value, object copy)
     {
@@ -78,9 +86,7 @@ internal sealed class HiddenState
         if (type.GetProperty(nameof(Lazy<>.IsValueCreated))!.GetValue(original) is true)
             return AreEqual(value.GetValue(original), value.GetValue(copy), compared);
         var factory = FieldsOf(type).Single(one => typeof(Delegate).IsAssignableFrom(one.FieldType));
-        var ours = (Delegate?)factory.GetValue(original);
-        var theirs = (Delegate?)factory.GetValue(copy);
-        return ours?.Method == theirs?.Method && AreEqual(ours?.Target, theirs?.Target, compared);
+        return AreEqual(factory.GetValue(original), factory.GetValue(copy), compared);
     }
 
     private static bool AreEqual(object? original, object? copy, HashSet<object> compared)
@@ -88,6 +94,8 @@ internal sealed class HiddenState
         if (ReferenceEquals(original, copy)) return true;
         if (original is null || copy is null) return false;
         if (original is string || original.GetType().IsPrimitive) return original.Equals(copy);
+        if (original is Delegate code)
+            return copy is Delegate twin && code.Method == twin.Method && AreEqual(code.Target, twin.Target, compared);
         if (original is Uri address) return address.OriginalString == (copy as Uri)?.OriginalString;
 
         // The framework's classes may have caches. The Equals of other types may compare only a part, such as an id.
