@@ -33,6 +33,15 @@ public sealed class ConsoleSpec(ThreeNodes nodes) : SharedClusterSpec(nodes)
     }
 
     [Fact]
+    public async Task A_line_whose_bytes_were_replaced_is_refused()
+    {
+        var ended = await Programs.Kv("kv put -k M\uFFFDller -v one\n", ["console", Place(1)]);
+
+        Assert.Equal(1, ended.ExitCode);
+        Assert.Contains("not valid UTF-8; nothing was done", ended.Errors, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task A_failing_line_is_reported_and_the_next_one_is_executed()
     {
         await Waiting.UntilAkkaMembersAreUp(Cluster.ConsolePort(1), 3);

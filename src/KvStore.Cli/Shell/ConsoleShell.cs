@@ -39,6 +39,9 @@ internal sealed class ConsoleShell(ConsoleLink link, string place, bool wantsJso
 
     private async Task<int> Obey(string line, CancellationToken cancelled)
     {
+        // The decoder has replaced the invalid bytes, so different keys would become the same one.
+        if (line.Contains('\uFFFD', StringComparison.Ordinal))
+            return Complain("the line is not valid UTF-8; nothing was done. Convert the input to UTF-8.");
         if (Redirection.Of(line) is not { } asked) return Complain("'>' needs exactly one file name after it; nothing was done.");
         try
         {
