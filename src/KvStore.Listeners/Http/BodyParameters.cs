@@ -1,6 +1,7 @@
 using System.Text;
 using System.Text.Json;
 using Microsoft.AspNetCore.Http;
+using Microsoft.AspNetCore.Http.Features;
 using Microsoft.AspNetCore.WebUtilities;
 using Microsoft.Extensions.Primitives;
 
@@ -8,8 +9,8 @@ namespace KvStore.Listeners.Http;
 
 /// <summary>
 /// Middleware that merges parameters from a request body, as sent by <c>curl -d n=2</c>, into the query parameters. Ignoring them
-/// would create a bucket with the wrong N, which cannot be changed later. Forms and JSON objects are parsed. Other content types,
-/// and bodies that are values (<see cref="RawBodyMetadata"/>), are left alone.
+/// would create a bucket with the wrong N, which cannot be changed later. Forms and JSON objects are parsed, and other content
+/// types are refused. Bodies that are values (<see cref="RawBodyMetadata"/>) are left alone.
 /// <para>Invariant: a body is limited to <see cref="MaxBytes"/>, and JSON to a depth of one.</para>
 /// </summary>
 internal static class BodyParameters
@@ -23,25 +24,29 @@ internal static class BodyParameters
     public static async Task Read(HttpContext context, RequestDelegate next)
     {
         var request = context.Request;
+        var mayHaveBody = context.Features.Get<IHttpRequestBodyDetectionFeature>()?.CanHaveBody != false;
+        var isRead = HttpMethods.IsGet(request.Method) || HttpMethods.IsHead(request.Method);
+        var route = context.GetEndpoint()?.Metadata;
+        var takesParameters = route?.GetMetadata<RouteRule>() is not null && route.GetMetadata<RawBodyMetadata>() is null;
+        if (mayHaveBody && !isRead && takesParameters && await Merge(request) is var (status, problem))
+            await Refuse(context, status, problem);
+        else await next(context);
+    }
+
+    /// <summary>Adds the body's parameters to the query. Returns why that is not possible, or null.</summary>
+    private static async Task<(int Status, string Problem)?> Merge(HttpRequest request)
+    {
+        if (await Text(request) is not { } text)
+            return (StatusCodes.Status413PayloadTooLarge, $"The body has more than {MaxBytes} bytes.");
+        if (string.IsNullOrWhiteSpace(text)) return null;
         var type = (request.ContentType ?? "").Split(';')[0].Trim().ToLowerInvariant();
-        if (type is Form or Json && !HttpMethods.IsGet(request.Method) && !HttpMethods.IsHead(request.Method)
-            && context.GetEndpoint()?.Metadata.GetMetadata<RawBodyMetadata>() is null)
-        {
-            if (await Text(request) is not { } text)
-            {
-                await Refuse(context, StatusCodes.Status413PayloadTooLarge, $"The body has more than {MaxBytes} bytes.");
-                return;
-            }
-            if (!TryParse(type, text, out var found))
-            {
-                await Refuse(
-                    context, StatusCodes.Status400BadRequest, "The body is not a JSON object of strings, numbers and booleans.");
-                return;
-            }
-            foreach (var (name, value) in request.Query) found[name] = StringValues.Concat(value, found.GetValueOrDefault(name));
-            request.Query = new QueryCollection(found);
-        }
-        await next(context);
+        if (type is not (Form or Json))
+            return (StatusCodes.Status415UnsupportedMediaType, $"The body's Content-Type is neither {Json} nor {Form}.");
+        if (!TryParse(type, text, out var found))
+            return (StatusCodes.Status400BadRequest, "The body is not a JSON object of strings, numbers and booleans.");
+        foreach (var (name, value) in request.Query) found[name] = StringValues.Concat(value, found.GetValueOrDefault(name));
+        request.Query = new QueryCollection(found);
+        return null;
     }
 
     /// <summary>Returns the body as text, or null if it is too long.</summary>
@@ -57,7 +62,7 @@ internal static class BodyParameters
     private static bool TryParse(string type, string text, out Dictionary<string, StringValues> found)
     {
         found = new Dictionary<string, StringValues>(StringComparer.OrdinalIgnoreCase);
-        if (type == Form || text.AsSpan().Trim().IsEmpty)
+        if (type == Form)
         {
             foreach (var (name, value) in QueryHelpers.ParseQuery(text)) found[name] = value;
             return true;

@@ -34,10 +34,10 @@ internal static class BucketEndpoints
             Change(node, request, BucketRequest.Put(name, QueryOf(request), node.Ring)))
             .Needs(RouteRule.Change(
                 "bucket put", "name", "policy", "placement", "n", "r", "w", "pr", "pw", "dw", "sloppy", "ttl", "max_bytes",
-                "when_full", "evict_by", "split_brain_protection"));
+                "when_full", "evict_by", "split_brain_protection").CheckingParameters());
         routes.MapPost("/v1/buckets/{name}/empty", (string name, HttpRequest request) =>
             Change(node, request, BucketRequest.Empty(name, QueryOf(request))))
-            .Needs(RouteRule.Change("bucket empty", "name", "placement"));
+            .Needs(RouteRule.Change("bucket empty", "name", "placement").CheckingParameters());
         routes.MapDelete("/v1/buckets/{name}", (string name, HttpRequest request) =>
             Change(node, request, BucketRequest.Of(name, bucket => new BucketChange.Drop(bucket))))
             .Needs(RouteRule.Change("bucket drop", "name"));
@@ -115,7 +115,8 @@ internal static class BucketEndpoints
         if (request.Path.Value is [.., '/'])
         {
             return RingEndpoints.Malformed(
-                "The path of a bucket ends with its name, not with a slash. Nothing was changed. To name a key, use ?key=TEXT.");
+                "The path of a bucket ends with its name, not with a slash. Nothing was changed. "
+                + "To name a key, use /v1/buckets/NAME/keys?key=TEXT.");
         }
         return asked.TryGet(out var change, out var problem)
             ? await RingEndpoints.Do(node, new RingCommands.ChangeBucket(change))

@@ -20,12 +20,13 @@ internal static class JournalEndpoints
         MapList($"{Journal}/snapshots", views => views.Snapshots());
         // The audit log must not keep the id that is being erased.
         routes.MapChange(
-            HttpMethods.Post, $"{Journal}/purge", RouteRule.Change("journal purge", "bucket"),
+            HttpMethods.Post, $"{Journal}/purge", RouteRule.Change("journal purge", "bucket").Taking("id"),
             request => Answer(
                 request, spaces, (session, query) => new JournalPurge(session).Run(query.Bucket, query.RequiredId)));
 
         void MapList(string path, Func<JournalViews, Task<JournalPage>> list) => routes.MapRead(
-            path, RouteRule.Read, request => Answer(request, spaces, (session, query) => list(new JournalViews(session, query))));
+            path, RouteRule.Read.Taking("id", "tag", "prefix", "limit", "after", "last", "max_bytes", "wait"),
+            request => Answer(request, spaces, (session, query) => list(new JournalViews(session, query))));
     }
 
     private static async Task<IResult> Answer<T>(

@@ -34,9 +34,9 @@ internal static class KeyEndpoints
     {
         routes.MapRead("/v1/locate", (HttpRequest request, string? hex, string? bucket) =>
             Locate(node, RequestAccess.Of(request).Login, QueryBytes.Find(request.QueryString, "key"), hex, bucket))
-            .Needs(RouteRule.Read);
+            .Needs(RouteRule.Read.Taking("key"));
         routes.MapRead("/v1/explain", (HttpRequest request, string? hex, string? bucket) =>
-            Explain(node, QueryBytes.Find(request.QueryString, "key"), hex, bucket)).Needs(RouteRule.Admin);
+            Explain(node, QueryBytes.Find(request.QueryString, "key"), hex, bucket)).Needs(RouteRule.Admin.Taking("key"));
     }
 
     internal static IResult Locate(KvNode node, Login login, byte[]? named, string? hex, string? bucketName)

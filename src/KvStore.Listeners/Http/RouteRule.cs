@@ -34,15 +34,25 @@ internal sealed record RouteRule(Role? Role)
     /// <summary>The command that the request counts as, for an account with rules; null if the route checks that.</summary>
     public string? Command { get; private init; }
 
+    /// <summary>The parameters that the handler reads from the request itself: see <see cref="UnknownParameters"/>.</summary>
+    public string[] Parameters { get; private init; } = [];
+
+    /// <summary>Whether the handler itself refuses the parameters that it does not know.</summary>
+    public bool ChecksParameters { get; private init; }
+
     private string[] Recorded { get; init; } = [];
 
     /// <summary>Returns the rule of an administrative change.</summary>
     /// <param name="action">Its name in the audit log.</param>
     /// <param name="recorded">The route values and parameters to record. Others are omitted, since they may be secrets.</param>
     public static RouteRule Change(string action, params string[] recorded) =>
-        Admin with { Action = action, Recorded = recorded };
+        Admin with { Action = action, Recorded = recorded, Parameters = recorded };
 
     public RouteRule As(string command) => this with { Command = command };
+
+    public RouteRule Taking(params string[] parameters) => this with { Parameters = [.. Parameters, .. parameters] };
+
+    public RouteRule CheckingParameters() => this with { ChecksParameters = true };
 
     /// <summary>Returns the error message if a login may not send the request, or null if it may.</summary>
     public string? Refusal(Login login, string? namedAccount) => login.Refusal(

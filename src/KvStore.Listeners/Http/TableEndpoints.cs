@@ -47,13 +47,17 @@ internal sealed class TableEndpoints(KvNode node, ITableService tables, TableImp
         IEndpointRouteBuilder routes, KvNode node, ITableService tables, TableImport import, EchoedProtection? protection = null)
     {
         var endpoints = new TableEndpoints(node, tables, import, protection ?? EchoedProtection.Refused);
-        routes.MapRead("/v1/tables", RouteRule.Read, request => Answer(request, () => endpoints.List(request)));
+        var paged = RouteRule.Read.Taking("limit", "after");
+        routes.MapRead("/v1/tables", paged, request => Answer(request, () => endpoints.List(request)));
         routes.MapRead(Table, RouteRule.Read, On(Role.Read, endpoints.Describe));
-        routes.MapChange(
-            HttpMethods.Put, Table, RouteRule.Change("create table", "table", "dry_run").As(NamedCommand.CreateTable),
+        routes.MapWithBody(
+            HttpMethods.Put, Table,
+            RouteRule.Change("create table", "table", "dry_run").Taking("creating").As(NamedCommand.CreateTable),
             On(Role.Admin, endpoints.Create));
-        routes.MapRead($"{Table}/items", RouteRule.Read, On(Role.Read, endpoints.Scan));
-        routes.MapChange(HttpMethods.Post, $"{Table}/items", RouteRule.Write, On(Role.Write, endpoints.Write));
+        routes.MapRead($"{Table}/items", paged.Taking("consistent"), On(Role.Read, endpoints.Scan));
+        routes.MapWithBody(
+            HttpMethods.Post, $"{Table}/items",
+            RouteRule.Write.Taking("keep_existing", "allow_unindexed", "activate", "creating"), On(Role.Write, endpoints.Write));
     }
 
     private static Func<HttpRequest, Task<IResult>> On(Role role, Func<HttpRequest, string, Task<IResult>> answer) =>
@@ -170,6 +174,8 @@ internal sealed class TableEndpoints(KvNode node, ITableService tables, TableImp
     private Task<IResult> Create(HttpRequest request, string name) => WithBody(request, async json =>
     {
         var (wanted, isDryRun) = (TableDocument.Parse(name, json, protection), Flag(request, "dry_run"));
+        if (json.TryGetProperty("dry_run", out _))
+            throw TableException.Validation("the body is a definition. Nothing was changed. Put 'dry_run' into the URL");
         if (Flag(request, "creating"))
         {
             if (!Version7.HidesUnfinishedTables(node.Ring.Level))
@@ -209,6 +215,8 @@ internal sealed class TableEndpoints(KvNode node, ITableService tables, TableImp
         var creation = Access.ToTable(Role.Admin, name, NamedCommand.CreateTable);
         if (isCreating && RequestAccess.Of(request).Login.Refusal(creation) is { } denial) return AccessMiddleware.Denied(denial);
         Batch.Validate(json);
+        if (json.EnumerateObject().Select(field => field.Name).FirstOrDefault(field => field != "items") is { } other)
+            throw TableException.Validation($"the body has only 'items'. Nothing was changed. Put '{other}' into the URL");
         var items = json.Elements("items").ConvertAll(JsonValueReader.ReadItem);
         if (!MayHaveTables) throw new TableException(TableError.TableNotFound);
         var (kept, equal) = await import.Write(name, items, keepsExisting, checksIndexes: !allowsUnindexed, isCreating);

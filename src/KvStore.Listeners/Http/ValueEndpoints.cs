@@ -20,14 +20,15 @@ internal sealed class ValueEndpoints(KeySpaces spaces)
     {
         var values = new ValueEndpoints(spaces);
         Objects.ObjectEndpoints.Map(routes, spaces);
+        var read = RouteRule.Read.CheckingParameters();
+        var write = RouteRule.Write.CheckingParameters();
         foreach (var pattern in (string[])["/v1/keys/{**key}", "/v1/buckets/{bucket}/keys/{**key}"])
         {
-            routes.MapRead(pattern, (HttpContext context) => values.Read(context)).Needs(RouteRule.Read.As("GET"));
-            routes.MapPut(pattern, (HttpContext context) => values.Write(context)).Needs(RouteRule.Write.As("SET"))
+            routes.MapRead(pattern, (HttpContext context) => values.Read(context)).Needs(read.As("GET"));
+            routes.MapPut(pattern, (HttpContext context) => values.Write(context)).Needs(write.As("SET"))
                 .WithMetadata(RawBodyMetadata.Instance);
-            routes.MapPost(pattern, (HttpContext context) => values.Increment(context)).Needs(RouteRule.Write.As("INCRBY"));
-            routes.MapDelete(pattern, (HttpContext context) => values.Write(context)).Needs(RouteRule.Write.As("DEL"))
-                .WithMetadata(RawBodyMetadata.Instance);
+            routes.MapPost(pattern, (HttpContext context) => values.Increment(context)).Needs(write.As("INCRBY"));
+            routes.MapDelete(pattern, (HttpContext context) => values.Write(context)).Needs(write.As("DEL"));
         }
     }
 

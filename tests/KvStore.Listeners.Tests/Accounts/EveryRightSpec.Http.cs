@@ -146,7 +146,8 @@ public sealed partial class EveryRightSpec
                 foreach (var request in requests.Append("HEAD "))
                 {
                     var (url, isRead) = (Url(kind, request), request is "GET " or "HEAD ");
-                    var status = await caller.Status(url, isRead || request[0] == 'D' || ValueFor(kind) is null ? null : "2");
+                    var hasValue = !isRead && request is not ("POST ?increment=1" or ['D', ..]) && ValueFor(kind) is not null;
+                    var status = await caller.Status(url, hasValue ? "2" : null);
                     Assert.Equal((url, !(isRead ? mayRead : mayWrite)), (url, status == 403));
                 }
                 if (!mayWrite) Assert.Equal(before, await admin.Send($"GET {start}/objects/{key}"));

@@ -14,7 +14,7 @@ public sealed class BodyParametersSpec
     [InlineData("application/json", "{}", "")]
     [InlineData("application/json", "null", "")]
     [InlineData("application/json", "", "")]
-    [InlineData("text/plain", "n=2", "")]
+    [InlineData("text/plain", "", "")]
     public async Task A_form_and_a_JSON_object_count_as_parameters_of_the_URL(string type, string body, string parameters) =>
         Assert.Equal((200, parameters), await Send("PUT", type, body));
 
@@ -36,6 +36,12 @@ public sealed class BodyParametersSpec
     public async Task JSON_that_is_not_a_flat_object_changes_nothing(string body) =>
         Assert.Equal((400, ""), await Send("PUT", "application/json", body));
 
+    [Theory]
+    [InlineData("text/plain;charset=UTF-8")]
+    [InlineData("")]
+    public async Task A_body_of_another_type_is_refused(string type) =>
+        Assert.Equal((415, ""), await Send("PUT", type, """{"policy": "strong"}"""));
+
     [Fact]
     public async Task A_body_that_no_request_needs_is_refused() =>
         Assert.Equal((413, ""), await Send("POST", "application/json", new string(' ', BodyParameters.MaxBytes + 1)));
@@ -44,6 +50,7 @@ public sealed class BodyParametersSpec
     private static async Task<(int Status, string Parameters)> Send(string method, string type, string body, string query = "")
     {
         var context = new DefaultHttpContext();
+        context.SetEndpoint(new Endpoint(requestDelegate: null, new EndpointMetadataCollection(RouteRule.Admin), "change"));
         (context.Request.Method, context.Request.ContentType) = (method, type);
         context.Request.QueryString = new QueryString(query);
         context.Request.Body = new MemoryStream(Encoding.UTF8.GetBytes(body));

@@ -66,6 +66,7 @@ public sealed class GeneratedRequestsSpec(HttpNode node) : IClassFixture<HttpNod
     private static bool AreParameters(string type, byte[] body, string query)
     {
         var context = new DefaultHttpContext();
+        context.SetEndpoint(new Endpoint(requestDelegate: null, new EndpointMetadataCollection(RouteRule.Admin), "change"));
         (context.Request.Method, context.Request.ContentType, context.Request.Body) = ("PUT", type, new MemoryStream(body));
         context.Request.QueryString = new QueryString(query);
         var isBucket = false;

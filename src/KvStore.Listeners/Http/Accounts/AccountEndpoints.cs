@@ -17,8 +17,8 @@ internal static class AccountEndpoints
         routes.MapRead("/v1/whoami", RouteRule.Read, WhoAmI);
         routes.MapRead("/v1/accounts", RouteRule.Admin, _ => List(node));
         routes.MapRead(Path, RouteRule.Admin with { AllowsOwner = true }, request => Show(node, NameIn(request)));
-        routes.MapChange(HttpMethods.Put, Path, Rule("account create"), request => Create(node, request));
-        routes.MapChange(HttpMethods.Patch, Path, Rule("account alter"), request => Alter(node, request));
+        routes.MapWithBody(HttpMethods.Put, Path, Rule("account create"), request => Create(node, request));
+        routes.MapWithBody(HttpMethods.Patch, Path, Rule("account alter"), request => Alter(node, request));
         routes.MapChange(HttpMethods.Delete, Path, Rule("account drop"), request => Drop(node, request));
         CredentialEndpoints.Map(routes, node);
         RevocationEndpoints.Map(routes, node);

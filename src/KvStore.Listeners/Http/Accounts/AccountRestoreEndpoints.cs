@@ -17,8 +17,8 @@ internal sealed class AccountRestoreEndpoints(KvNode node)
     public static void Map(IEndpointRouteBuilder routes, KvNode node)
     {
         var self = new AccountRestoreEndpoints(node);
-        routes.MapChange(HttpMethods.Post, "/v1/restore/accounts/plan", RouteRule.Admin, self.Plan);
-        routes.MapChange(HttpMethods.Post, "/v1/restore/accounts", RouteRule.Change("restore accounts"), self.Restore);
+        routes.MapWithBody(HttpMethods.Post, "/v1/restore/accounts/plan", RouteRule.Admin, self.Plan);
+        routes.MapWithBody(HttpMethods.Post, "/v1/restore/accounts", RouteRule.Change("restore accounts"), self.Restore);
     }
 
     /// <summary>Reports what a restore would do, or why it would be refused.</summary>

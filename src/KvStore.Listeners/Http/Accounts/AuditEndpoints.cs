@@ -18,13 +18,12 @@ internal static class AuditEndpoints
     private static readonly string[] Outcomes = ["done", "refused", "denied", "unknown", "failed"];
 
     public static void Map(IEndpointRouteBuilder routes, KvNode node) =>
-        routes.MapRead("/v1/audit", RouteRule.Admin, request => Read(node, request.Query));
+        routes.MapRead("/v1/audit", RouteRule.Admin.Taking(Parameters), request => Read(node, request.Query));
 
     private static async Task<IResult> Read(KvNode node, IQueryCollection query)
     {
         var (account, action, outcome) = ((string?)query["account"], query["action"].ToString(), (string?)query["outcome"]);
         var limit = UsualEntries;
-        if (query.Keys.Except(Parameters).Any()) return Invalid($"The parameters are {string.Join(", ", Parameters)}.");
         if (query.ContainsKey("limit")
             && !(int.TryParse(query["limit"], CultureInfo.InvariantCulture, out limit) && limit is >= 1 and <= MaxEntries))
             return Invalid($"The limit must be 1 to {MaxEntries}.");

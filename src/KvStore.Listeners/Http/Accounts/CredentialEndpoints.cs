@@ -29,13 +29,13 @@ internal sealed class CredentialEndpoints(KvNode node)
         const string passwords = $"{AccountEndpoints.Path}/passwords", keys = $"{AccountEndpoints.Path}/access-keys";
         const string certificates = $"{AccountEndpoints.Path}/certificates";
         var (self, post, delete) = (new CredentialEndpoints(node), HttpMethods.Post, HttpMethods.Delete);
-        routes.MapChange(post, passwords, Rule("account password add") with { AllowsOwner = true }, self.AddPassword);
+        routes.MapWithBody(post, passwords, Rule("account password add") with { AllowsOwner = true }, self.AddPassword);
         routes.MapChange(
             delete, $"{passwords}/{{id}}", Rule("account password remove") with { AllowsOwner = true }, self.RemovePassword);
         routes.MapChange(post, certificates, Rule("account certificate add", "name"), request => self.Certificate(request, true));
         routes.MapChange(
             delete, certificates, Rule("account certificate remove", "name"), request => self.Certificate(request, false));
-        routes.MapChange(post, keys, Rule("account access-key add"), self.AddAccessKey);
+        routes.MapWithBody(post, keys, Rule("account access-key add"), self.AddAccessKey);
         routes.MapChange(delete, $"{keys}/{{id}}", Rule("account access-key remove"), self.RemoveAccessKey);
     }
 

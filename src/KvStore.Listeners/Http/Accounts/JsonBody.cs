@@ -27,9 +27,6 @@ internal static class JsonBody
     public static async Task<Outcome<T>> Read<T>(HttpRequest request, string fields, int maxBytes = MaxBytes)
         where T : new()
     {
-        if (request.Query.Count > 0)
-            return Problem.Wrong(
-                "This request takes no parameters in the URL. Nothing was changed. Send them as a JSON object in the body.");
         var body = new byte[Math.Min(request.ContentLength ?? maxBytes, maxBytes) + 1];
         var length = await request.Body.ReadAtLeastAsync(
             body, body.Length, throwOnEndOfStream: false, request.HttpContext.RequestAborted);

@@ -32,7 +32,8 @@ internal sealed class ObjectEndpoints(KeySpaces spaces)
             string[] methods = isRead ? [HttpMethods.Get, HttpMethods.Head] : [forms.Key.Method];
             foreach (var start in (string[])["/v1", "/v1/buckets/{bucket}"])
                 routes.MapMethods($"{start}/{forms.Key.Kind}/{{**key}}", methods, context => objects.Serve(context, forms))
-                    .Needs(isRead ? RouteRule.Read : RouteRule.Write).WithMetadata(RawBodyMetadata.Instance);
+                    .Needs((isRead ? RouteRule.Read : RouteRule.Write).CheckingParameters())
+                    .WithMetadata(RawBodyMetadata.Instance);
         }
     }
 
