@@ -33,6 +33,17 @@ public sealed class ConsoleSpec(ThreeNodes nodes) : SharedClusterSpec(nodes)
     }
 
     [Fact]
+    public async Task A_switch_that_is_followed_by_false_is_off()
+    {
+        var plain = await Programs.Kv("console", Place(1), "kv", "ring");
+        var off = await Programs.Kv("console", Place(1), "kv", "ring", "--partitions", "false");
+        var wrong = await Programs.Kv("console", Place(1), "kv", "commit", "--accept-risk", "no");
+
+        Assert.Equal(plain.Output.Count('\n'), off.Output.Count('\n'));
+        Assert.Contains("takes true or false, not 'no'", wrong.Errors, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task A_line_whose_bytes_were_replaced_is_refused()
     {
         var ended = await Programs.Kv("kv put -k M\uFFFDller -v one\n", ["console", Place(1)]);

@@ -19,8 +19,10 @@ internal static class StrictParsing
         var hasLostBytes = parsed.Tokens.Any(token => token.Value.Contains('\uFFFD', StringComparison.Ordinal));
         if (hasLostBytes) return "an argument is not valid UTF-8. Give such a key with --hex, and such a value on stdin.";
 
+        var arguments = ArgumentsBeforeSeparator(parsed);
+
         // The words of a console command have options of their own.
-        var arguments = parsed.CommandResult.Command.Name == ConsoleCommand.Name ? [] : ArgumentsBeforeSeparator(parsed);
+        if (parsed.CommandResult.Command.Name == ConsoleCommand.Name) return HelpBesideArguments(parsed, arguments);
         return UnknownOption(parsed, arguments) ?? HelpBesideArguments(parsed, arguments)
             ?? ArgumentAfterSetting(parsed, arguments) ?? NumberWithComma(parsed);
     }

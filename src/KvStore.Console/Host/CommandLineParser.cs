@@ -39,6 +39,10 @@ internal static class CommandLineParser
             if (!argument.AllowsMultiple && arguments.Exists(given => argument.Switches.Contains(given.Item1)))
                 return (arguments, $"'{words[i]}' was given twice. Nothing was done.");
             var hasValue = i + 1 < words.Length && definition.ArgumentOf(words[i + 1]) is null;
+
+            // The handler would get an empty text, and could not tell that the value was forgotten.
+            if (!hasValue && argument.IsMandatory)
+                return (arguments, $"'{words[i]}' needs a value. Nothing was done. An empty one is written as \"\".");
             arguments.Add(Tuple.Create(words[i], hasValue ? words[++i] : ""));
         }
         var missing = definition.Arguments.Find(

@@ -4,7 +4,7 @@ namespace Petabridge.Cmd.Shell;
 
 /// <summary>
 /// Splits and joins typed lines. Whitespace separates words, double quotes keep whitespace within a word, and a backslash escapes
-/// the next character. Pure.
+/// a following quote, backslash, angle bracket or space. Before any other character it stays, as in a Windows path. Pure.
 /// </summary>
 internal static class TypedLine
 {
@@ -18,6 +18,7 @@ internal static class TypedLine
             if (letter == '\\')
             {
                 if (++i == line.Length) return null;
+                if (!IsSpecial(line[i])) word.Append(letter);
                 word.Append(line[i]);
                 isInWord = true;
             }
@@ -41,8 +42,10 @@ internal static class TypedLine
     /// <summary>Returns a line that splits into the given words.</summary>
     public static string Join(IEnumerable<string> words) => string.Join(' ', words.Select(Quoted));
 
+    private static bool IsSpecial(char letter) => char.IsWhiteSpace(letter) || letter is '"' or '\\' or '>';
+
     private static string Quoted(string word) =>
-        word.Length > 0 && !word.Any(letter => char.IsWhiteSpace(letter) || letter is '"' or '\\' or '>')
+        word.Length > 0 && !word.Any(IsSpecial)
             ? word
             : $"\"{word.Replace("\\", "\\\\", StringComparison.Ordinal).Replace("\"", "\\\"", StringComparison.Ordinal)}\"";
 }

@@ -33,7 +33,7 @@ internal sealed class KvHandler : CommandHandlerActor
     {
         _node = node;
         Process(KvCommands.Status.Name, _ => Show(() => Task.FromResult(StatusEndpoints.Status(node, address))));
-        Process(KvCommands.Ring.Name, (_, given) => ShowRing(given.ArgumentValues("partitions").Any()));
+        Process(KvCommands.Ring.Name, (_, given) => WithFlag(given, "partitions", ShowRing));
         Process(KvCommands.Locate.Name, (command, given) => ShowKey(KvCommands.Locate, given.ArgumentValues, (key, hex, bucket) =>
             Task.FromResult(KeyEndpoints.Locate(node, ConsoleAccounts.LoginOf(command), key, hex, bucket))));
         Process(KvCommands.Explain.Name, (_, given) => ShowKey(KvCommands.Explain, given.ArgumentValues, (key, hex, bucket) =>
@@ -51,8 +51,8 @@ internal sealed class KvHandler : CommandHandlerActor
             Stage(given.ArgumentValues("node").Last(), lost => new RingChange.Remove(lost)));
         Process(KvCommands.Replace.Name, (_, given) => Change(
             () => Replace(given.ArgumentValues("node").Last(), given.ArgumentValues("by").Last()), Staged));
-        Process(KvCommands.Plan.Name, (_, given) => ShowPlan(given.ArgumentValues("moves").Any()));
-        Process(KvCommands.Commit.Name, (_, given) => Commit(given.ArgumentValues("accept-risk").Any()));
+        Process(KvCommands.Plan.Name, (_, given) => WithFlag(given, "moves", ShowPlan));
+        Process(KvCommands.Commit.Name, (_, given) => WithFlag(given, "accept-risk", Commit));
         Process(KvCommands.Cancel.Name, _ =>
             Change(() => RingEndpoints.Do(node, RingCommands.Cancel.Instance), "cancelled: partitions stay where they were"));
         Process(KvCommands.Clear.Name, _ =>
@@ -98,6 +98,15 @@ internal sealed class KvHandler : CommandHandlerActor
             request(key, bucket).PipeTo(
                 Sender, success: ResponseLines.OfValues,
                 failure: problem => new List<CommandResponse> { new ErroredCommandResponse(problem.Message) });
+    }
+
+    /// <summary>A switch without a value is on. As in pbm, it can also be followed by true or false.</summary>
+    private void WithFlag(ParsedArguments given, string name, Action<bool> run)
+    {
+        var text = given.ArgumentValues(name).LastOrDefault(bool.FalseString);
+        if (text.Length == 0) run(true);
+        else if (bool.TryParse(text, out var isOn)) run(isOn);
+        else Sender.Tell(new ErroredCommandResponse($"--{name} takes true or false, not '{text}'. Nothing was done."));
     }
 
     private void ShowRing(bool withPartitions) =>

@@ -21,6 +21,8 @@ public sealed class CommandLineParserSpec
     [InlineData("shop list", "list")]
     [InlineData("shop buy -w tea", "buy -w=tea")]
     [InlineData("shop buy --quick -w tea --what \"green tea\" -n 2", "buy --quick= -w=tea --what=green tea -n=2")]
+    [InlineData("shop buy -w \"\"", "buy -w=")]
+    [InlineData("shop buy -w C:\\temp\\new", "buy -w=C:\\temp\\new")]
     [InlineData("shop buy -w -5", "buy -w=-5")]
     public void A_line_becomes_a_command_with_each_switch_and_its_value(string line, string expected)
     {
@@ -36,6 +38,7 @@ public sealed class CommandLineParserSpec
     [InlineData("shop sell", "There is no command 'shop sell'. Nothing was done. There are buy, list.")]
     [InlineData("shop list -x", "'-x' is not a switch of 'shop list': it takes none. Nothing was done.")]
     [InlineData("shop buy tea", "'tea' is not a switch of 'shop buy': it takes -w, -n, --quick. Nothing was done.")]
+    [InlineData("shop buy -w --quick", "'-w' needs a value. Nothing was done. An empty one is written as \"\".")]
     [InlineData("shop buy -n 2", "'shop buy' needs -w (what to buy). Nothing was done.")]
     [InlineData("shop buy -w tea -n 1 -n 2", "'-n' was given twice. Nothing was done.")]
     [InlineData("shop buy -w \"tea", "A quote is not closed, or the line ends with a backslash. Nothing was done.")]

@@ -1,4 +1,5 @@
 using System.Text;
+using System.Text.Unicode;
 using Akka.Actor;
 using KvStore.Client;
 using KvStore.Client.Connection;
@@ -59,9 +60,9 @@ internal sealed class TextRequests(ActorSystem system)
     {
         var name = BucketName.Create(bucket);
         if (await Client.FindBucket(name, CancellationToken.None) is { IsStrong: true })
-            return (await Client.Strong(name).GetAsync(key)).EnsureDone().Text is { } text ? [text] : [];
+            return (await Client.Strong(name).GetAsync(key)).EnsureDone().Data is { } data ? [TextOf(data)] : [];
         var found = (await Client.GetAsync(key, new GetOptions { Bucket = name })).EnsureKnown();
-        return [.. found.Siblings.Select(value => Encoding.UTF8.GetString(value.Span))];
+        return [.. found.Siblings.Select(TextOf)];
     }
 
     /// <summary>Replaces a key's value, or deletes the key if the value is null.</summary>
@@ -72,6 +73,10 @@ internal sealed class TextRequests(ActorSystem system)
         await (value is null ? keys.DeleteAsync(key) : keys.SetAsync(key, value));
         return "OK";
     }
+
+    private static string TextOf(ReadOnlyMemory<byte> value) => Utf8.IsValid(value.Span)
+        ? Encoding.UTF8.GetString(value.Span)
+        : throw new KvException("The value is not UTF-8 text. Nothing was changed. Read it with a client that returns bytes.");
 
     /// <summary>The last operand is the rest of the text, so a space in it is never taken to introduce a bucket.</summary>
     private static string[] WordsOf(string text) => text.Split(' ', text.StartsWith("put ", StringComparison.Ordinal) ? 3 : 2);
