@@ -1,9 +1,8 @@
+using System.Globalization;
 using System.Text;
 using System.Text.Json;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Http.Features;
-using Microsoft.AspNetCore.WebUtilities;
-using Microsoft.Extensions.Primitives;
 
 namespace KvStore.Listeners.Http;
 
@@ -19,67 +18,81 @@ internal static class BodyParameters
 
     private const string Form = "application/x-www-form-urlencoded", Json = "application/json";
 
-    private static readonly JsonDocumentOptions OneLevel = new() { MaxDepth = 1 };
+    private static readonly JsonDocumentOptions OneLevel = new() { MaxDepth = 1, AllowDuplicateProperties = false };
 
     public static async Task Read(HttpContext context, RequestDelegate next)
     {
-        var request = context.Request;
         var mayHaveBody = context.Features.Get<IHttpRequestBodyDetectionFeature>()?.CanHaveBody != false;
-        var isRead = HttpMethods.IsGet(request.Method) || HttpMethods.IsHead(request.Method);
         var route = context.GetEndpoint()?.Metadata;
-        var takesParameters = route?.GetMetadata<RouteRule>() is not null && route.GetMetadata<RawBodyMetadata>() is null;
-        if (mayHaveBody && !isRead && takesParameters && await Merge(request) is var (status, problem))
+        var takesParameters = route?.GetMetadata<RouteRule>() is { Role: not null }
+            && route.GetMetadata<RawBodyMetadata>() is null;
+        if (mayHaveBody && takesParameters && await Merge(context.Request) is var (status, problem))
             await Refuse(context, status, problem);
         else await next(context);
     }
 
-    /// <summary>Adds the body's parameters to the query. Returns why that is not possible, or null.</summary>
+    /// <summary>Returns the names whose value in a JSON body was null. They count as absent, but must be parameters.</summary>
+    public static IEnumerable<string> NullNamesOf(HttpContext context) => context.Features.Get<NullNames>()?.Names ?? [];
+
+    /// <summary>Appends the body's parameters to the query string. Returns why that is not possible, or null.</summary>
+    /// <remarks>Setting the parsed query instead would change the bytes of a key that is not UTF-8.</remarks>
     private static async Task<(int Status, string Problem)?> Merge(HttpRequest request)
     {
-        if (await Text(request) is not { } text)
+        if (await BytesOf(request) is not { } body)
             return (StatusCodes.Status413PayloadTooLarge, $"The body has more than {MaxBytes} bytes.");
-        if (string.IsNullOrWhiteSpace(text)) return null;
+        if (Ascii.Trim(body.Span).GetOffsetAndLength(body.Length).Length == 0) return null;
+        if (HttpMethods.IsGet(request.Method) || HttpMethods.IsHead(request.Method))
+            return (StatusCodes.Status400BadRequest, "A read has no body.");
         var type = (request.ContentType ?? "").Split(';')[0].Trim().ToLowerInvariant();
         if (type is not (Form or Json))
             return (StatusCodes.Status415UnsupportedMediaType, $"The body's Content-Type is neither {Json} nor {Form}.");
-        if (!TryParse(type, text, out var found))
-            return (StatusCodes.Status400BadRequest, "The body is not a JSON object of strings, numbers and booleans.");
-        foreach (var (name, value) in request.Query) found[name] = StringValues.Concat(value, found.GetValueOrDefault(name));
-        request.Query = new QueryCollection(found);
+        var found = type == Form ? QueryOfForm(body.Span) : QueryOfJson(body, request.HttpContext);
+        if (found is null)
+            return (StatusCodes.Status400BadRequest, "The body is not a JSON object of distinct strings, numbers and booleans.");
+        request.QueryString += found.Value;
         return null;
     }
 
-    /// <summary>Returns the body as text, or null if it is too long.</summary>
-    private static async Task<string?> Text(HttpRequest request)
+    /// <summary>Returns the body, or null if it is too long.</summary>
+    private static async Task<ReadOnlyMemory<byte>?> BytesOf(HttpRequest request)
     {
         if (request.ContentLength > MaxBytes) return null;
         var body = new byte[MaxBytes + 1];
         var length = await request.Body.ReadAtLeastAsync(
             body, body.Length, throwOnEndOfStream: false, request.HttpContext.RequestAborted);
-        return length > MaxBytes ? null : Encoding.UTF8.GetString(body, 0, length);
+        if (length > MaxBytes) return null;
+        return body.AsMemory(0, length);
     }
 
-    private static bool TryParse(string type, string text, out Dictionary<string, StringValues> found)
+    /// <summary>A form is a query string, except that curl does not encode its bytes.</summary>
+    private static QueryString QueryOfForm(ReadOnlySpan<byte> form)
     {
-        found = new Dictionary<string, StringValues>(StringComparer.OrdinalIgnoreCase);
-        if (type == Form)
+        var query = new StringBuilder("?");
+        foreach (var one in form)
         {
-            foreach (var (name, value) in QueryHelpers.ParseQuery(text)) found[name] = value;
-            return true;
+            if (char.IsBetween((char)one, '!', '~')) query.Append((char)one);
+            else query.Append(CultureInfo.InvariantCulture, $"%{one:X2}");
         }
+        return new QueryString(query.ToString());
+    }
+
+    private static QueryString? QueryOfJson(ReadOnlyMemory<byte> body, HttpContext context)
+    {
         try
         {
-            using var json = JsonDocument.Parse(text, OneLevel);
+            using var json = JsonDocument.Parse(body, OneLevel);
+
             // Some clients send null for an empty body.
-            if (json.RootElement.ValueKind != JsonValueKind.Object) return json.RootElement.ValueKind == JsonValueKind.Null;
-            foreach (var property in json.RootElement.EnumerateObject())
-                if (property.Value.ValueKind != JsonValueKind.Null) found[property.Name] = property.Value.ToString();
-            return true;
+            if (json.RootElement.ValueKind == JsonValueKind.Null) return QueryString.Empty;
+            var byIsNull = json.RootElement.EnumerateObject().ToLookup(field => field.Value.ValueKind == JsonValueKind.Null);
+            context.Features.Set(new NullNames([.. byIsNull[true].Select(field => field.Name)]));
+            return QueryString.Create(
+                byIsNull[false].Select(field => KeyValuePair.Create(field.Name, (string?)field.Value.ToString())));
         }
         catch (Exception problem) when (problem is JsonException or InvalidOperationException)
         {
-            // A lone surrogate such as "\ud800" throws InvalidOperationException, but only when it is converted to a string.
-            return false;
+            // A root that is no object throws InvalidOperationException. So does text that is not valid, such as "\ud800".
+            return null;
         }
     }
 
@@ -94,4 +107,6 @@ internal static class BodyParameters
             epoch = "",
         });
     }
+
+    private sealed record NullNames(string[] Names);
 }

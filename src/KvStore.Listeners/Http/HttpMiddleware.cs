@@ -22,6 +22,6 @@ internal static class HttpMiddleware
         app.Use(next => context => TimeoutMiddleware.Check(context, next));
         app.Use(next => context => ErrorResponses.Give(context, next));
         app.Use(next => context => BodyParameters.Read(context, next));
-        app.Use(next => context => UnknownParameters.Refuse(context, next));
+        app.Use(next => context => IgnoredInput.Refuse(context, next));
     }
 }

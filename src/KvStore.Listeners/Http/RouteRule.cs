@@ -34,11 +34,14 @@ internal sealed record RouteRule(Role? Role)
     /// <summary>The command that the request counts as, for an account with rules; null if the route checks that.</summary>
     public string? Command { get; private init; }
 
-    /// <summary>The parameters that the handler reads from the request itself: see <see cref="UnknownParameters"/>.</summary>
+    /// <summary>The parameters that the handler reads from the request itself: see <see cref="IgnoredInput"/>.</summary>
     public string[] Parameters { get; private init; } = [];
 
     /// <summary>Whether the handler itself refuses the parameters that it does not know.</summary>
     public bool ChecksParameters { get; private init; }
+
+    /// <summary>Whether it is a change that evaluates If-Match and If-None-Match.</summary>
+    public bool TakesConditions { get; init; }
 
     private string[] Recorded { get; init; } = [];
 

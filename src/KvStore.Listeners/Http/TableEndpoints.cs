@@ -38,6 +38,8 @@ internal sealed class TableEndpoints(KvNode node, ITableService tables, TableImp
     private const int MaxLimit = 1000;
     private const string Table = "/v1/tables/{table}";
 
+    private static readonly string[] OptionsOfCreation = ["dry_run", "creating"];
+
     private static readonly Shape Batch = Shape.Structure(
         "Batch", ("items", Shape.List(Shape.Attributes.Required()).Required().Length(0, ItemBatch.MaxItems)));
 
@@ -52,7 +54,7 @@ internal sealed class TableEndpoints(KvNode node, ITableService tables, TableImp
         routes.MapRead(Table, RouteRule.Read, On(Role.Read, endpoints.Describe));
         routes.MapWithBody(
             HttpMethods.Put, Table,
-            RouteRule.Change("create table", "table", "dry_run").Taking("creating").As(NamedCommand.CreateTable),
+            RouteRule.Change("create table", "table", "dry_run").Taking(OptionsOfCreation).As(NamedCommand.CreateTable),
             On(Role.Admin, endpoints.Create));
         routes.MapRead($"{Table}/items", paged.Taking("consistent"), On(Role.Read, endpoints.Scan));
         routes.MapWithBody(
@@ -174,8 +176,8 @@ internal sealed class TableEndpoints(KvNode node, ITableService tables, TableImp
     private Task<IResult> Create(HttpRequest request, string name) => WithBody(request, async json =>
     {
         var (wanted, isDryRun) = (TableDocument.Parse(name, json, protection), Flag(request, "dry_run"));
-        if (json.TryGetProperty("dry_run", out _))
-            throw TableException.Validation("the body is a definition. Nothing was changed. Put 'dry_run' into the URL");
+        if (Array.Find(OptionsOfCreation, option => json.TryGetProperty(option, out _)) is { } misplaced)
+            throw TableException.Validation($"the body is a definition. Nothing was changed. Put '{misplaced}' into the URL");
         if (Flag(request, "creating"))
         {
             if (!Version7.HidesUnfinishedTables(node.Ring.Level))
@@ -215,8 +217,8 @@ internal sealed class TableEndpoints(KvNode node, ITableService tables, TableImp
         var creation = Access.ToTable(Role.Admin, name, NamedCommand.CreateTable);
         if (isCreating && RequestAccess.Of(request).Login.Refusal(creation) is { } denial) return AccessMiddleware.Denied(denial);
         Batch.Validate(json);
-        if (json.EnumerateObject().Select(field => field.Name).FirstOrDefault(field => field != "items") is { } other)
-            throw TableException.Validation($"the body has only 'items'. Nothing was changed. Put '{other}' into the URL");
+        if (json.GetPropertyCount() > 1)
+            throw TableException.Validation("the body has one field, 'items'. Nothing was changed. Put options into the URL");
         var items = json.Elements("items").ConvertAll(JsonValueReader.ReadItem);
         if (!MayHaveTables) throw new TableException(TableError.TableNotFound);
         var (kept, equal) = await import.Write(name, items, keepsExisting, checksIndexes: !allowsUnindexed, isCreating);

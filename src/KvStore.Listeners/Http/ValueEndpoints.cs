@@ -22,13 +22,14 @@ internal sealed class ValueEndpoints(KeySpaces spaces)
         Objects.ObjectEndpoints.Map(routes, spaces);
         var read = RouteRule.Read.CheckingParameters();
         var write = RouteRule.Write.CheckingParameters();
+        var conditional = write with { TakesConditions = true };
         foreach (var pattern in (string[])["/v1/keys/{**key}", "/v1/buckets/{bucket}/keys/{**key}"])
         {
             routes.MapRead(pattern, (HttpContext context) => values.Read(context)).Needs(read.As("GET"));
-            routes.MapPut(pattern, (HttpContext context) => values.Write(context)).Needs(write.As("SET"))
+            routes.MapPut(pattern, (HttpContext context) => values.Write(context)).Needs(conditional.As("SET"))
                 .WithMetadata(RawBodyMetadata.Instance);
             routes.MapPost(pattern, (HttpContext context) => values.Increment(context)).Needs(write.As("INCRBY"));
-            routes.MapDelete(pattern, (HttpContext context) => values.Write(context)).Needs(write.As("DEL"));
+            routes.MapDelete(pattern, (HttpContext context) => values.Write(context)).Needs(conditional.As("DEL"));
         }
     }
 

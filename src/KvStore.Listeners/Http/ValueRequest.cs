@@ -32,9 +32,6 @@ internal sealed record ValueRequest(BucketKey Key, VersionOptions Options)
             : OfDeletes;
         if (!Find(request, bucketName, spaces, known).TryGet(out var found, out var problem)) return problem;
         if (!OptionsOf(query, found.Options, spaces.Gateway.Now).TryGet(out var options, out problem)) return problem;
-        if (known == OfIncrements && request.Headers.IfMatch.Count + request.Headers.IfNoneMatch.Count > 0)
-            return Problem.Wrong(
-                "An increment cannot have a condition. Nothing was changed. Leave out If-Match and If-None-Match.");
         if (!isRead && !Preconditions.Read(request.Headers, options).TryGet(out options, out problem)) return problem;
         return found with { Options = options };
     }

@@ -35,6 +35,16 @@ internal sealed class HttpCaller : IDisposable
         return ((int)response.StatusCode, await response.Content.ReadAsStringAsync());
     }
 
+    /// <summary>Sends a request to which the caller adds headers or a body.</summary>
+    public async Task<int> StatusWith(string request, Action<HttpRequestMessage> complete)
+    {
+        var parts = request.Split(' ', 2);
+        using var message = new HttpRequestMessage(new HttpMethod(parts[0]), parts[1]);
+        complete(message);
+        using var response = await _client.SendAsync(message);
+        return (int)response.StatusCode;
+    }
+
     public async Task<int> Status(string request, object? body = null) => (await Send(request, body)).Status;
 
     /// <summary>Sends a request that must succeed. A body that is not JSON is returned as an empty object.</summary>

@@ -24,7 +24,7 @@ public sealed class BodyParametersSpec
 
     [Fact]
     public async Task A_read_has_its_parameters_in_the_URL_alone() =>
-        Assert.Equal((200, "n=1"), await Send("GET", "application/x-www-form-urlencoded", "n=2", "?n=1"));
+        Assert.Equal((400, ""), await Send("GET", "application/x-www-form-urlencoded", "n=2", "?n=1"));
 
     [Theory]
     [InlineData("[1]")]
@@ -32,6 +32,7 @@ public sealed class BodyParametersSpec
     [InlineData("""{"n": 2""")]
     [InlineData("""{"policy": "\ud800"}""")]
     [InlineData("""{"\ud800": 2}""")]
+    [InlineData("""{"n": 2, "n": 3}""")]
     [InlineData("n=2")]
     public async Task JSON_that_is_not_a_flat_object_changes_nothing(string body) =>
         Assert.Equal((400, ""), await Send("PUT", "application/json", body));

@@ -58,11 +58,6 @@ internal sealed class ObjectEndpoints(KeySpaces spaces)
         if (!ValueRequest.Find(request, context.GetRouteValue("bucket") as string, spaces, route.Parameters)
             .TryGet(out var asked, out var problem))
             return problem;
-        if (request.Query.FirstOrDefault(parameter => parameter.Value.Count > 1).Key is { } twice)
-            return Problem.Wrong($"The parameter {twice} is given twice. Nothing was done. Give it once.");
-        if (!isRead && request.Headers.IfMatch.Count + request.Headers.IfNoneMatch.Count > 0)
-            return Problem.Wrong(
-                "This request cannot have a condition. Nothing was changed. Leave out If-Match and If-None-Match.");
         if (!(await BodyOf(request, route.Body, share)).TryGet(out var body, out problem)) return problem;
 
         var call = route.Call(new ObjectRequest(request, asked.Key.Key, body) { Level = spaces.Ring.Level });

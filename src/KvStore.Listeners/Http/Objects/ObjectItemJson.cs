@@ -35,6 +35,7 @@ internal static class ObjectItemJson
                 if (tokens == MaxTokens) throw Wrong(type);
             }
             using var json = JsonMemory.Parse(body, parsedBytes: 0, static bytes => JsonDocument.Parse(bytes));
+            CheckFields(json.RootElement);
             var items = json.RootElement.GetProperty("items");
             return items.GetArrayLength() is > 0 and <= MaxItems
                 ? [.. items.EnumerateArray().Select(item => MemberOf(item, type))]
@@ -44,6 +45,17 @@ internal static class ObjectItemJson
             when (problem is JsonException or InvalidOperationException or KeyNotFoundException or FormatException)
         {
             throw Wrong(type);
+        }
+    }
+
+    /// <summary>The fields of a page are accepted, so that it can be written back. Any other is probably a parameter.</summary>
+    private static void CheckFields(JsonElement body)
+    {
+        var unused = new HashSet<string> { "items", "schema", "type", "size", "expires", "next" };
+        foreach (var field in body.EnumerateObject())
+        {
+            if (!unused.Remove(field.Name))
+                throw new BadHttpRequestException($"The body cannot have this '{field.Name}'. Put parameters into the URL.");
         }
     }
 
