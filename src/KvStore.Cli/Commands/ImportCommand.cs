@@ -44,7 +44,7 @@ internal sealed class ImportCommand
     };
     private readonly Option<bool> _unfinished = new("--allow-unfinished")
     {
-        Description = "accept a streamed export without its last row, or a scan without its last page",
+        Description = "accept an export without its last row, a scan without its last page, or an append-only file's base",
     };
     private readonly Option<bool> _skip = new("--skip-refused")
     {

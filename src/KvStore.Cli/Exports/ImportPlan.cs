@@ -276,11 +276,17 @@ internal sealed class ImportPlan(Stream file, ImportOptions options, ImportTarge
             }
             yield return row;
         }
-        if (openStreams > 0 && !options.AllowsUnfinished && !diagnostics.IsFull)
+        if (options.AllowsUnfinished || diagnostics.IsFull) yield break;
+        if (openStreams > 0)
             diagnostics.Mistake(
                 line,
                 "The export is not finished: its last row is missing. "
                 + "Export again, or add --allow-unfinished to import it anyway.");
+        if (diagnostics.Notes.Contains(RdbFile.AppendOnlyBaseNote))
+            diagnostics.Mistake(
+                line,
+                "The server's later changes are in another file. "
+                + "Import a file that SAVE writes, or add --allow-unfinished to import this one anyway.");
     }
 
     private bool IsForProjection(FileRow row) =>

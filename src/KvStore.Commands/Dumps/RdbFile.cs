@@ -14,6 +14,8 @@ internal sealed class RdbFile(Action<Memory<byte>> read, long length)
 {
     public const string LibrariesNote = "Libraries of functions are not imported. Load them with FUNCTION LOAD.";
 
+    public const string AppendOnlyBaseNote = "This is the base of an append-only file. It lacks the changes since the last rewrite.";
+
     public const int HeaderBytes = 9;
 
     private const int FirstVersionWithChecksum = 5;
@@ -102,10 +104,7 @@ internal sealed class RdbFile(Action<Memory<byte>> read, long length)
                 break;
             case Opcode.Property:
                 var (name, value) = (_reader.Text(), _reader.Text());
-                if (name.Span.SequenceEqual("aof-base"u8) && value.Span.SequenceEqual("1"u8))
-                    note(
-                        "This is the base of an append-only file. "
-                        + "It lacks the changes since the last rewrite; a file that SAVE writes has them.");
+                if (name.Span.SequenceEqual("aof-base"u8) && value.Span.SequenceEqual("1"u8)) note(AppendOnlyBaseNote);
                 break;
             case Opcode.Functions:
                 _reader.Text();

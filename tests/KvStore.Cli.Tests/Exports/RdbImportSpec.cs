@@ -92,6 +92,18 @@ public sealed class RdbImportSpec
     }
 
     [Fact]
+    public void The_base_of_an_append_only_file_is_imported_only_on_request()
+    {
+        var file = Made($"FA08{Convert.ToHexString("aof-base"u8)}C001" + "000162" + "0131");
+
+        var refused = new TestImport(file, Skipping);
+        var allowed = new TestImport(file, Skipping with { AllowsUnfinished = true });
+
+        Assert.Contains("--allow-unfinished", Assert.Single(refused.Findings.Mistakes), StringComparison.Ordinal);
+        Assert.Equal(["b=1"], allowed.Entries().Select(entry => Pairs(entry.Rows)));
+    }
+
+    [Fact]
     public void Any_file_is_read_or_refused() => ParserFuzzer.Run(
         [
             Made("FE01" + "FC00D8C32CBB030000" + "00016B0176"),
