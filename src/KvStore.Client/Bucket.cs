@@ -1,5 +1,4 @@
 using System.Diagnostics.CodeAnalysis;
-using System.Text;
 using KvStore.Client.Requests;
 using KvStore.Client.Typed;
 using KvStore.Commands.Calls;
@@ -113,8 +112,7 @@ public sealed class Bucket<T> : IBucket<T>
     {
         var start = BytesOf(prefix);
         return new ContextFreeEnumerable<string>(
-            _keys.List(cancellationToken).Where(key => key.Span.StartsWith(start))
-                .Select(key => Encoding.UTF8.GetString(key.Span)));
+            _keys.List(cancellationToken).Where(key => key.Span.StartsWith(start)).Select(_keys.TextOf));
     }
 
     /// <inheritdoc/>

@@ -87,6 +87,7 @@ public interface IBucket<T>
     /// Enumerates the keys in no particular order. It reads the names of all keys of the bucket, whatever the prefix. A key that
     /// exists throughout is returned exactly once, and one that was just deleted may be returned too.
     /// </summary>
+    /// <exception cref="KvException">A key with the prefix is not UTF-8 text, or the keys could not be read.</exception>
     IAsyncEnumerable<string> ListKeysAsync(string prefix = "", CancellationToken cancellationToken = default);
 
     /// <summary>

@@ -1,6 +1,6 @@
 namespace KvStore.Client;
 
-/// <summary>One run of the body of <see cref="IBucket{T}.TransactAsync"/>. Not thread-safe.</summary>
+/// <summary>One run of the body of <see cref="IBucket{T}.TransactAsync"/>. Thread-safe.</summary>
 /// <typeparam name="T">The type of the values.</typeparam>
 public interface IBucketTransaction<T>
 {

@@ -1,4 +1,5 @@
 using KvStore.Core.Identity;
+using KvStore.Core.Replication;
 using KvStore.Transport;
 
 namespace KvStore.Client;
@@ -47,7 +48,7 @@ public sealed partial class KvClient
             throw new ArgumentException("The batch contains the same key twice. Nothing was written.", nameof(values));
         return Each(
             checkedValues, nameof(values), entry => entry.Key,
-            entry => OverwriteAsync(entry.Key, entry.Value, options, cancellationToken));
+            entry => Write(entry.Key, entry.Value, WriteMode.Overwrite, CausalToken.None, options, cancellationToken));
     }
 
     internal static void CheckBatchSize(int keys, string parameter)

@@ -421,15 +421,20 @@ public sealed partial class KvClient : IAsyncDisposable, IDisposable
             (await Ask<ClientActor.RingKnown>(question, _options.RequestTimeout, CancellationToken.None)).Ring;
     }
 
+    /// <summary>Checks a key and copies it, as is done with a value.</summary>
     private BucketKey NameOf(Key key, BucketName? bucket) => key.IsNone
         ? throw new ArgumentException($"A key has 1 to {Key.MaxLength} bytes; this one has none.", nameof(key))
-        : new BucketKey(bucket ?? _options.Bucket, key);
+        : new BucketKey(bucket ?? _options.Bucket, Key.Create(key.Memory.ToArray()));
 
+    /// <summary>
+    /// Checks a value's size and copies it. A request may be sent after its task was canceled, when the caller has reused the
+    /// buffer.
+    /// </summary>
     /// <param name="value">The value.</param>
     /// <param name="parameter">The parameter of the public method that the value comes from.</param>
     internal ReadOnlyMemory<byte> Checked(ReadOnlyMemory<byte> value, string parameter = "value")
     {
-        if (value.Length <= _options.MaxValueBytes) return value;
+        if (value.Length <= _options.MaxValueBytes) return value.ToArray();
         throw new ArgumentException(
             $"The value has {value.Length} bytes; at most {_options.MaxValueBytes} are sent (KvClientOptions.MaxValueBytes). "
             + "Nothing was written.",

@@ -35,6 +35,21 @@ public sealed class TransactionsSpec(SmallCluster cluster) : SharedNodesSpec(clu
         Assert.Null(await values.GetAsync($"{prefix}small"));
     }
 
+    [Fact]
+    public async Task A_body_may_use_its_transaction_from_several_threads()
+    {
+        var numbers = await BucketOf<int>(BucketPolicy.Strong);
+        var names = Enumerable.Range(0, 100).Select(i => $"{{parallel}}{i}").ToList();
+
+        for (var round = 0; round < 20; round++)
+        {
+            await numbers.TransactAsync(keys => Task.WhenAll(
+                names.Select(name => Task.Run(async () => keys.Put(name, await keys.GetAsync(name) + 1)))));
+        }
+
+        Assert.Equal(names.ToDictionary(name => name, _ => 20), await numbers.GetManyAsync(names));
+    }
+
     [Theory]
     [MemberData(nameof(Policies))]
     public async Task Concurrent_transfers_are_each_applied_once_and_readers_see_a_constant_sum(BucketPolicy policy)

@@ -59,6 +59,34 @@ public sealed class TypedBucketSpec(SmallCluster cluster) : SharedNodesSpec(clus
     }
 
     [Fact]
+    public async Task A_key_with_an_unpaired_surrogate_is_refused_because_it_would_name_another_key()
+    {
+        var refusal = await Assert.ThrowsAsync<ArgumentException>(() => Client.Bucket<string>().SetAsync("half\ud83d", "x"));
+
+        Assert.Contains("unpaired surrogate", refusal.Message, StringComparison.Ordinal);
+        Assert.Equal("key", refusal.ParamName);
+        Assert.Throws<ArgumentException>(() => Key.Of("half\ud83d"));
+    }
+
+    [Fact]
+    public async Task Bytes_that_are_not_text_are_never_returned_as_a_string()
+    {
+        var bucket = BucketName.Create("not-text");
+        await Client.EnsureBucketAsync(bucket.Value);
+        var options = new PutOptions { Bucket = bucket };
+        (await Client.OverwriteAsync(Key.Create(new byte[] { 0xff }), "text"u8.ToArray(), options)).EnsureDone();
+        (await Client.OverwriteAsync(Key.Of("image"), new byte[] { 0xff }, options)).EnsureDone();
+        var texts = Client.Bucket<string>(bucket.Value);
+
+        var listing = await Assert.ThrowsAsync<KvException>(async () => await texts.ListKeysAsync().ToListAsync());
+        var update = await Assert.ThrowsAsync<KvException>(() => texts.UpdateAsync("image", text => text + "!"));
+
+        Assert.Contains("0xff", listing.Message, StringComparison.Ordinal);
+        Assert.Equal(WriteStatus.WrongType, update.Status);
+        Assert.Equal(["image"], await texts.ListKeysAsync("i").ToListAsync());
+    }
+
+    [Fact]
     public async Task A_client_connects_with_a_connection_string_whatever_its_cluster_name()
     {
         await using var other = await KvClient.ConnectAsync($"{Cluster.ContactPoint(0)};ClusterName=other", Options);

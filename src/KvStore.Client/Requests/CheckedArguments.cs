@@ -8,7 +8,7 @@ namespace KvStore.Client.Requests;
 internal static class CheckedArguments
 {
     public static Key KeyOf(string text, [CallerArgumentExpression(nameof(text))] string parameter = "") =>
-        Key.TryCreate(BytesOf(text, parameter), out var key, out var error) ? key : throw new ArgumentException(error, parameter);
+        Key.OfArgument(text, parameter);
 
     public static BucketName BucketOf(string text, [CallerArgumentExpression(nameof(text))] string parameter = "") =>
         BucketName.TryCreate(text, out var name, out var error) ? name : throw new ArgumentException(error, parameter);

@@ -8,20 +8,28 @@ using static KvStore.Client.Requests.CheckedArguments;
 namespace KvStore.Client.Typed;
 
 /// <summary>
-/// One optimistic run of a transaction. It commits as WATCH, MULTI and EXEC do, in one command. Not thread-safe.
+/// One optimistic run of a transaction. It commits as WATCH, MULTI and EXEC do, in one command. Thread-safe, because
+/// the continuations of a body that awaits several reads run at the same time.
 /// </summary>
 internal sealed class BucketTransaction<T>(TypedKeys<T> keys, bool repairs, CancellationToken cancelled) : IBucketTransaction<T>
 {
     private readonly Dictionary<Key, Task<TypedRead<T>>> _reads = [];
     private readonly Dictionary<Key, TypedWrite> _writes = [];
+    private readonly Lock _gate = new();
+
+    /// <summary>Once it is set, the body can no longer change the reads and writes.</summary>
     private bool _hasEnded;
 
     public Task<T?> GetAsync(string key) => CallerContext.Without(async () =>
     {
-        var name = NameOf(key);
-        if (_writes.TryGetValue(name, out var written))
-            return written.Value is { } bytes ? keys.Deserialize(name, bytes) : default;
-        if (!_reads.TryGetValue(name, out var read)) _reads[name] = read = keys.Read(name, repairs, cancelled);
+        Task<TypedRead<T>>? read;
+        lock (_gate)
+        {
+            var name = NameOf(key);
+            if (_writes.TryGetValue(name, out var written))
+                return written.Value is { } bytes ? keys.Deserialize(name, bytes) : default;
+            if (!_reads.TryGetValue(name, out read)) _reads[name] = read = keys.Read(name, repairs, cancelled);
+        }
         return (await read).Value;
     });
 
@@ -32,20 +40,26 @@ internal sealed class BucketTransaction<T>(TypedKeys<T> keys, bool repairs, Canc
     public void PutSerialized(string key, ReadOnlyMemory<byte> value, KeyExpiry expiry)
     {
         KeyExpiry.Check(expiry);
-        var name = NameOf(key);
-        // Only a key's last write is sent, so it inherits the expiry that an earlier one would have left.
-        if (expiry.IsKept && _writes.TryGetValue(name, out var earlier)) expiry = earlier.Expiry;
-        _writes[name] = new TypedWrite(value, expiry);
+        lock (_gate)
+        {
+            var name = NameOf(key);
+            // Only a key's last write is sent, so it inherits the expiry that an earlier one would have left.
+            if (expiry.IsKept && _writes.TryGetValue(name, out var earlier)) expiry = earlier.Expiry;
+            _writes[name] = new TypedWrite(value, expiry);
+        }
     }
 
-    public void Delete(string key) => _writes[NameOf(key)] = new TypedWrite(Value: null);
+    public void Delete(string key)
+    {
+        lock (_gate) _writes[NameOf(key)] = new TypedWrite(Value: null);
+    }
 
     /// <summary>Returns false if a key that the body has read has changed, in which case nothing was written.</summary>
     public async Task<bool> Run(Func<BucketTransaction<T>, Task> body)
     {
         try
         {
-            await body(this);
+            await RunBody(body);
         }
         catch (Exception problem) when (problem is not (KvException or OperationCanceledException) && _reads.Count > 1)
         {
@@ -54,11 +68,19 @@ internal sealed class BucketTransaction<T>(TypedKeys<T> keys, bool repairs, Canc
             if (!await Commit()) return false;
             throw;
         }
+        return await Commit();
+    }
+
+    private async Task RunBody(Func<BucketTransaction<T>, Task> body)
+    {
+        try
+        {
+            await body(this);
+        }
         finally
         {
-            _hasEnded = true;
+            lock (_gate) _hasEnded = true;
         }
-        return await Commit();
     }
 
     private Key NameOf(string key) => _hasEnded

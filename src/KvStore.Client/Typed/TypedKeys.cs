@@ -1,5 +1,6 @@
 using System.Runtime.CompilerServices;
 using System.Text;
+using System.Text.Unicode;
 using KvStore.Client.Requests;
 using KvStore.Commands;
 using KvStore.Commands.Calls;
@@ -99,6 +100,13 @@ internal sealed class TypedKeys<T>(KvClient client, BucketName bucket, BucketOpt
             : throw ResultExtensions.Failure(outcome.Status, outcome.Problem);
     }
 
+    /// <summary>Returns a listed key as a string. With replacement characters, the string would name another key.</summary>
+    public string TextOf(Key key) => Utf8.IsValid(key.Span)
+        ? Encoding.UTF8.GetString(key.Span)
+        : throw new KvException(
+            $"The key {key} in bucket '{bucket}' is not UTF-8 text, so the listing has stopped. Nothing was changed. "
+            + "List with a prefix that leaves it out, or with SCAN on the Redis port.");
+
     public async IAsyncEnumerable<Key> List([EnumeratorCancellation] CancellationToken cancelled)
     {
         await Definition(cancelled);
@@ -136,7 +144,10 @@ internal sealed class TypedKeys<T>(KvClient client, BucketName bucket, BucketOpt
 
         public ReadOnlyMemory<byte> Serialize(byte[] value) => value ?? throw new ArgumentNullException(nameof(value));
 
-        string IValueSerializer<string>.Deserialize(ReadOnlyMemory<byte> bytes) => Encoding.UTF8.GetString(bytes.Span);
+        // With replacement characters, an update would write a damaged value back.
+        string IValueSerializer<string>.Deserialize(ReadOnlyMemory<byte> bytes) => Utf8.IsValid(bytes.Span)
+            ? Encoding.UTF8.GetString(bytes.Span)
+            : throw new FormatException("It is not UTF-8 text. A bucket of byte[] can read it.");
 
         byte[] IValueSerializer<byte[]>.Deserialize(ReadOnlyMemory<byte> bytes) => bytes.ToArray();
     }

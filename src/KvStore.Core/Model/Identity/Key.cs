@@ -1,5 +1,7 @@
+using System.Buffers;
 using System.Diagnostics.CodeAnalysis;
 using System.Text;
+using System.Text.Unicode;
 using KvStore.Core.Binary;
 
 namespace KvStore.Core.Identity;
@@ -30,13 +32,20 @@ public readonly record struct Key : IComparable<Key>
     public bool IsNone => _bytes.IsEmpty;
 
     /// <summary>Returns the key that consists of the text's UTF-8 bytes.</summary>
-    /// <exception cref="ArgumentException">Empty or too long.</exception>
-    public static Key Of(string text)
+    /// <exception cref="ArgumentException">The text is empty or too long, or has an unpaired surrogate.</exception>
+    public static Key Of(string text) => OfArgument(text, nameof(text));
+
+    /// <summary>As <see cref="Of"/>, for an argument that an exception names as <paramref name="parameter"/>.</summary>
+    internal static Key OfArgument(string text, string parameter)
     {
-        ArgumentNullException.ThrowIfNull(text);
-        return TryCreate(Encoding.UTF8.GetBytes(text), out var key, out var error)
-            ? key
-            : throw new ArgumentException(error, nameof(text));
+        ArgumentNullException.ThrowIfNull(text, parameter);
+        var bytes = new byte[Encoding.UTF8.GetByteCount(text)];
+        // With a replacement character, different texts would name the same key.
+        if (Utf8.FromUtf16(text, bytes, out var read, out _, replaceInvalidSequences: false) != OperationStatus.Done)
+            throw new ArgumentException(
+                $"The key has an unpaired surrogate at index {read}, which UTF-8 cannot encode. Cut text only between characters.",
+                parameter);
+        return TryCreate(bytes, out var key, out var error) ? key : throw new ArgumentException(error, parameter);
     }
 
     /// <exception cref="ArgumentException">Empty or too long; the message says which.</exception>
