@@ -29,6 +29,7 @@ internal sealed class KvJournal : AsyncWriteJournal
         var journal = await _store.Open();
         var id = IdOf(persistenceId);
         var highest = await journal.Claim(id, fromSequenceNr);
+        _store.StaleActors.OnRecovery(journal.Identity, id);
         // No replay follows, and a later recovery that loads no snapshot must not find this load.
         if (highest <= fromSequenceNr) _store.Loads.Take(id);
         return highest;
@@ -86,15 +87,24 @@ internal sealed class KvJournal : AsyncWriteJournal
     }
 
     protected override Task DeleteMessagesToAsync(string persistenceId, long toSequenceNr, CancellationToken cancellationToken) =>
-        CallerContext.Without(async () => await (await _store.Open()).Delete(IdOf(persistenceId), toSequenceNr));
+        CallerContext.Without(async () =>
+        {
+            var id = IdOf(persistenceId);
+            var journal = await _store.OpenForChange(id);
+            await journal.Delete(id, toSequenceNr);
+        });
 
     private static Key IdOf(string persistenceId) => JournalStore.NameOf(persistenceId, "persistence id");
 
     /// <summary>Each write waits for the previous one, so that a failure leaves no hole.</summary>
     private Task<long> Run(List<JournalWrite> writes) => CallerContext.Without(async () =>
     {
-        var (journal, highest) = (await _store.Open(), 0L);
-        foreach (var write in writes) highest = await journal.Run(write);
+        var highest = 0L;
+        foreach (var write in writes)
+        {
+            var journal = await _store.OpenForChange(write.Id);
+            highest = await journal.Run(write);
+        }
         return highest;
     });
 

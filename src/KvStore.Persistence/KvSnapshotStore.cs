@@ -35,6 +35,8 @@ internal sealed class KvSnapshotStore(Config config) : SnapshotStore
         string persistenceId, SnapshotSelectionCriteria criteria, CancellationToken cancellationToken) =>
         InOrder(persistenceId, async (journal, id) =>
         {
+            // With another journal plugin, this is the only sign of a recovery.
+            _store.StaleActors.OnRecovery(journal.Identity, id);
             while (FindSnapshot.ReadReply(
                 await journal.Send(new FindSnapshot(journal.SliceOf(id), id, Of(criteria)))) is var (header, first))
             {
@@ -81,6 +83,7 @@ internal sealed class KvSnapshotStore(Config config) : SnapshotStore
 
     private Task<bool> Delete(string persistenceId, SnapshotCriteria criteria) => InOrder(persistenceId, async (journal, id) =>
     {
+        _store.StaleActors.RequireRecovered(id);
         if (await journal.SnapshotRemoval(id, criteria) is { } request) await journal.DeletePages(request);
         return true;
     });
@@ -94,6 +97,7 @@ internal sealed class KvSnapshotStore(Config config) : SnapshotStore
         if (header.Parts > SnapshotHeader.MaxParts)
             throw new ArgumentException(
                 $"The snapshot has {bytes.Length} bytes, and the limit is {SnapshotHeader.MaxParts} MiB. Nothing was stored.");
+        _store.StaleActors.RequireRecovered(id);
         var fence = await journal.FenceOfSave(id);
         for (var part = 0; part < header.Parts; part++)
         {

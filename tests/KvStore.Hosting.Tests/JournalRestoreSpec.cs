@@ -179,6 +179,27 @@ public sealed class JournalRestoreSpec : IAsyncLifetime
     }
 
     [Fact]
+    public async Task A_query_refuses_the_offset_of_a_journal_that_was_emptied_after_a_physical_restore()
+    {
+        await Group.Start();
+        await Host.AskDiary("saved");
+        await Kv("backup saved", 0, "");
+        await RestoreDirectory("saved");
+        await Host.AskDiary("first");
+        await Host.AskDiary("second");
+        var saved = (await EventsAfter(Offset.NoOffset()))[^1].Offset;
+
+        await StartAfresh(Diary.Read);
+
+        var problem = await Assert.ThrowsAnyAsync<Exception>(() => EventsAfter(saved));
+        Assert.Contains("would skip new events", problem.GetBaseException().Message, StringComparison.Ordinal);
+
+        async Task<IReadOnlyList<EventEnvelope>> EventsAfter(Offset offset) =>
+            await PersistenceQuery.Get(Host.System).ReadJournalFor<KvReadJournal>(KvReadJournal.Identifier)
+                .CurrentAllEvents(offset).RunWith(Sink.Seq<EventEnvelope>(), Host.System);
+    }
+
+    [Fact]
     public async Task A_projection_is_restored_only_into_an_empty_bucket()
     {
         const string restore = "restore saved --bucket projection-count --yes";

@@ -199,6 +199,7 @@ public sealed class ProjectionSpec(SharedCluster shared) : PluginSpec(shared.Nod
         var old = await projection.Journal.Open();
         (await projection.Journal.Client.EmptyBucketAsync(projection.Journal.Bucket)).EnsureDone();
         projection.Journal.Forget(old);
+        await Replay("b");
         await Write("b", 1, 10, 20, 40);
 
         Assert.Matches("Rebuild it", (await Assert.ThrowsAsync<KvException>(() => CatchUp(projection))).Message);

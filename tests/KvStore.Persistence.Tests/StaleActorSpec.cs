@@ -1,10 +1,11 @@
 using Akka.Actor;
 using Akka.Persistence;
 using KvStore.Client;
+using KvStore.Core.Identity;
 
 namespace KvStore.Persistence.Tests;
 
-/// <summary>An actor whose id another actor system has recovered can change nothing.</summary>
+/// <summary>An actor can change nothing once another actor system has recovered its id, or its journal is replaced.</summary>
 [Collection(nameof(SharedCluster))]
 public sealed class StaleActorSpec(SharedCluster shared) : PluginSpec(shared.Nodes)
 {
@@ -51,6 +52,27 @@ public sealed class StaleActorSpec(SharedCluster shared) : PluginSpec(shared.Nod
         await Delete(Id, 1);
         Assert.Null(await Load(Sys));
         Assert.Equal("two", Assert.Single((await Replay(Id)).Events).Payload);
+    }
+
+    [Fact]
+    public async Task An_actor_that_knows_an_emptied_journal_changes_nothing_until_it_recovers()
+    {
+        await Write(Id, 1, "one", "two");
+        (await Cluster.Client.EmptyBucketAsync(BucketName.Create(Bucket))).EnsureDone();
+
+        // The first failure makes the plugins open the new journal.
+        await Ask<SaveSnapshotFailure>(Sys, Save(2));
+        await Ask<SaveSnapshotFailure>(Sys, Save(2));
+        await Ask<DeleteSnapshotsFailure>(Sys, new DeleteSnapshots(Id, SnapshotSelectionCriteria.Latest));
+        var write = Assert.IsType<WriteMessageFailure>(Assert.Single(await Send(Sys, Atomic(Id, 3, "three"))));
+        PluginsOf(Sys).JournalFor("").Tell(new DeleteMessagesTo(Id, 2, TestActor));
+        await ExpectMsgAsync<DeleteMessagesFailure>();
+
+        Assert.Contains("must recover again", write.Cause.Message, StringComparison.Ordinal);
+        Assert.Null(await Load(Sys));
+        Assert.Equal(0, (await Replay(Id)).Highest);
+        await Write(Id, 1, "new");
+        await Ask<SaveSnapshotSuccess>(Sys, Save(1));
     }
 
     private static SaveSnapshot Save(long number) => new(new SnapshotMetadata(Id, number, DateTime.UnixEpoch), $"s{number}");

@@ -53,7 +53,7 @@ internal sealed class EventIndexCursor(OpenJournal journal, Key index, Offset? s
         // After a restore, an index without entries begins above the floor.
         if (offset <= JournalKeys.ReadCounter(await journal.Get(journal.Slice(0), JournalKeys.OffsetFloor))) return;
         // So does the next entry after a rewind or a physical restore, which may have lost the last ones.
-        if ((await journal.Client.RequireRing(isFresh: true, CancellationToken.None)).HasLogFloors) return;
+        if (await journal.MayHaveLostEvents()) return;
         await _reader.AwaitIndex(index);
         if (await _reader.LastOffset(index) is var last && offset > last)
             throw new KvException(

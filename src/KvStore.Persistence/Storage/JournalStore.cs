@@ -61,6 +61,8 @@ internal sealed class JournalStore
 
     public SnapshotLoads Loads { get; } = new();
 
+    public StaleActors StaleActors { get; } = new();
+
     /// <exception cref="ConfigurationException">The plugin's settings are invalid.</exception>
     public static JournalStore Of(ActorSystem system, string pluginId) => system.WithExtension<Stores, Provider>().ById
         .GetOrAdd(pluginId, _ => new Lazy<JournalStore>(() => new JournalStore(system, pluginId))).Value;
@@ -86,6 +88,15 @@ internal sealed class JournalStore
                 _opening = CallerContext.Without(() => Repeat(TryOpen));
             return _opening;
         }
+    }
+
+    /// <summary>Opens the journal for a change by the actor with this id.</summary>
+    /// <exception cref="KvException">The journal could not be opened, or the actor knows an earlier one.</exception>
+    public async Task<OpenJournal> OpenForChange(Key id)
+    {
+        var journal = await Open();
+        StaleActors.RequireRecovered(id);
+        return journal;
     }
 
     /// <summary>
@@ -131,7 +142,9 @@ internal sealed class JournalStore
         {
             try
             {
-                return await attempt();
+                var journal = await attempt();
+                StaleActors.OnOpened(journal.Identity);
+                return journal;
             }
             catch (KvException problem) when (problem.Status is WriteStatus.NotDone or WriteStatus.Unknown
                 && !problem.IsDenial && Client.Now < deadline)

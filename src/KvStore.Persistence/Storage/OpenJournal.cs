@@ -112,6 +112,13 @@ internal sealed class OpenJournal
         return source.IsEmpty || source.Span.SequenceEqual(JournalKeys.EncodeOrigin(origin.Cluster, origin.Epoch));
     }
 
+    /// <summary>Returns whether a rewind or a physical restore may have taken this journal's last events away.</summary>
+    public async Task<bool> MayHaveLostEvents()
+    {
+        var ring = await Client.RequireRing(isFresh: true, CancellationToken.None);
+        return _bucketEpoch < ring.Rewinds.Epoch || _bucketEpoch < ring.StrongEpochs.Restored;
+    }
+
     /// <summary>Deletes the events up to a sequence number, oldest first.</summary>
     public async Task Delete(Key id, long to)
     {
