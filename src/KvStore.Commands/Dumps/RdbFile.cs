@@ -14,7 +14,8 @@ internal sealed class RdbFile(Action<Memory<byte>> read, long length)
 {
     public const string LibrariesNote = "Libraries of functions are not imported. Load them with FUNCTION LOAD.";
 
-    public const string AppendOnlyBaseNote = "This is the base of an append-only file. It lacks the changes since the last rewrite.";
+    public const string AppendOnlyBaseNote =
+        "This is the base of an append-only file. It lacks the changes since the last rewrite.";
 
     public const int HeaderBytes = 9;
 

@@ -43,7 +43,7 @@ public readonly record struct Key : IComparable<Key>
         // With a replacement character, different texts would name the same key.
         if (Utf8.FromUtf16(text, bytes, out var read, out _, replaceInvalidSequences: false) != OperationStatus.Done)
             throw new ArgumentException(
-                $"The key has an unpaired surrogate at index {read}, which UTF-8 cannot encode. Cut text only between characters.",
+                $"The key has an unpaired surrogate at index {read}, which UTF-8 cannot encode. Cut text between characters.",
                 parameter);
         return TryCreate(bytes, out var key, out var error) ? key : throw new ArgumentException(error, parameter);
     }
