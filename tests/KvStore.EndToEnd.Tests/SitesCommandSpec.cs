@@ -18,8 +18,8 @@ public sealed class SitesCommandSpec
         await Says("sites", "has no sites");
 
         await cluster.Kill("c");
-        await Says("sites a b c", $"until they learn of it: {NodeGroup.IdOf(3)}", exitCode: 4);
-        await Says("sites --off", $"until they learn of it: {NodeGroup.IdOf(3)}", exitCode: 4);
+        await Says("sites a b c", $"have not confirmed it yet: {NodeGroup.IdOf(3)}", exitCode: 4);
+        await Says("sites --off", $"have not confirmed it yet: {NodeGroup.IdOf(3)}", exitCode: 4);
 
         async Task Says(string command, string text, int exitCode = 0)
         {
