@@ -2,6 +2,7 @@ using System.Collections.Immutable;
 using Akka.Actor;
 using Akka.Persistence;
 using Akka.Persistence.Journal;
+using KvStore.Client;
 using KvStore.Core.Identity;
 using KvStore.Core.Journals;
 using KvStore.Persistence.Storage;
@@ -28,6 +29,12 @@ internal sealed class KvJournal : AsyncWriteJournal
     {
         var journal = await _store.Open();
         var id = IdOf(persistenceId);
+        // The actor would write the state of that snapshot into the new journal.
+        var hasStaleSnapshot = fromSequenceNr > 0 && _store.Loads.Find(id) is { } load && load.Journal != journal.Identity;
+        if (hasStaleSnapshot)
+            throw new KvException(
+                $"The journal has been emptied or restored during the recovery of persistence id {id}. "
+                + "Nothing was changed. Recover the actor again.");
         var highest = await journal.Claim(id, fromSequenceNr);
         _store.StaleActors.OnRecovery(journal.Identity, id);
         // No replay follows, and a later recovery that loads no snapshot must not find this load.

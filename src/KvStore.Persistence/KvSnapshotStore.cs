@@ -44,10 +44,10 @@ internal sealed class KvSnapshotStore(Config config) : SnapshotStore
                 if (await journal.Reader.Snapshot(id, header, first) is not { } bytes) continue;
                 var metadata = new SnapshotMetadata(
                     persistenceId, header.SequenceNr, new DateTime(header.Timestamp, DateTimeKind.Utc));
-                _store.Loads.Add(id, new SnapshotLoad(Of(criteria), header.SequenceNr));
+                _store.Loads.Add(id, new SnapshotLoad(journal.Identity, Of(criteria), header.SequenceNr));
                 return new SelectedSnapshot(metadata, _store.Serializer.ToSnapshot(bytes));
             }
-            _store.Loads.Add(id, new SnapshotLoad(Of(criteria), SequenceNr: 0));
+            _store.Loads.Add(id, new SnapshotLoad(journal.Identity, Of(criteria), SequenceNr: 0));
             return null;
         });
 

@@ -75,6 +75,22 @@ public sealed class StaleActorSpec(SharedCluster shared) : PluginSpec(shared.Nod
         await Ask<SaveSnapshotSuccess>(Sys, Save(1));
     }
 
+    [Fact]
+    public async Task A_recovery_fails_if_the_journal_is_emptied_after_it_has_loaded_its_snapshot()
+    {
+        await Write(Id, 1, "one");
+        await Ask<SaveSnapshotSuccess>(Sys, Save(1));
+        Assert.Equal(1, await Load(Sys));
+        (await Cluster.Client.EmptyBucketAsync(BucketName.Create(Bucket))).EnsureDone();
+        await Assert.ThrowsAsync<KvException>(() => Replay("the first to notice"));
+
+        var problem = await Assert.ThrowsAsync<KvException>(() => Replay(Id, from: 2));
+
+        Assert.Contains("emptied or restored", problem.Message, StringComparison.Ordinal);
+        Assert.Null(await Load(Sys));
+        Assert.Equal(0, (await Replay(Id)).Highest);
+    }
+
     private static SaveSnapshot Save(long number) => new(new SnapshotMetadata(Id, number, DateTime.UnixEpoch), $"s{number}");
 
     private async Task<T> Ask<T>(ActorSystem system, object request) =>

@@ -29,6 +29,12 @@ internal sealed class SnapshotLoads
         }
     }
 
+    /// <summary>Returns the last load of an id, or null.</summary>
+    public SnapshotLoad? Find(Key id)
+    {
+        lock (_gate) return _newer.TryGetValue(id, out var load) || _older.TryGetValue(id, out load) ? load : null;
+    }
+
     /// <summary>Removes and returns the last load of an id, or returns null.</summary>
     public SnapshotLoad? Take(Key id)
     {
@@ -36,6 +42,7 @@ internal sealed class SnapshotLoads
     }
 }
 
+/// <param name="Journal">The journal that was read.</param>
 /// <param name="Criteria">What the actor has asked for.</param>
 /// <param name="SequenceNr">That of the snapshot that it has got; 0 for none.</param>
-internal readonly record struct SnapshotLoad(SnapshotCriteria Criteria, long SequenceNr);
+internal readonly record struct SnapshotLoad(JournalIdentity Journal, SnapshotCriteria Criteria, long SequenceNr);
