@@ -47,6 +47,25 @@ public sealed class AccountEndpointsSpec(AccountsFixture node) : IClassFixture<A
     }
 
     [Theory]
+    [InlineData("keys", "public:*")]
+    [InlineData("channels", "public:*")]
+    [InlineData("commands", "-@write")]
+    public async Task A_restriction_that_a_selector_would_override_needs_a_role(string field, string value)
+    {
+        using var admin = new HttpCaller(node, "admin");
+        var name = $"selective-{field}";
+        var rights = StoredRules.Read(Rights.Of(Role.Write), ["+get", "(", "~secret:*", "&secret:*", "+@all", ")"])!;
+        await node.Create(name, rights);
+
+        var refused = await admin.Send($"PATCH /v1/accounts/{name}", $$"""{"{{field}}":["{{value}}"]}""");
+        await admin.Send($"PATCH /v1/accounts/{name}", $$"""{"role":"write","{{field}}":["{{value}}"]}""");
+
+        Assert.Equal(409, refused.Status);
+        Assert.Contains("selectors", refused.Body, StringComparison.Ordinal);
+        Assert.Empty(node.Node.Accounts.Catalogue.Find(name)!.Rights.Selectors);
+    }
+
+    [Theory]
     [InlineData("limit=0")]
     [InlineData("limit=10001")]
     [InlineData("since=yesterday")]

@@ -12,6 +12,10 @@ internal sealed class AccountRequest
 
     private const string AdminHasNoRules = "An admin has all commands. Use the role write with rules.";
 
+    private const string SelectorsWouldRemain =
+        "The account has selectors, which would keep their own commands, keys and channels. "
+        + "Also give a role, which removes them and all rules, or use ACL SETUSER.";
+
     public string? Role { get; init; }
 
     public string[]? Buckets { get; init; }
@@ -57,9 +61,18 @@ internal sealed class AccountRequest
         return problem is null ? null : Problem.Wrong($"{problem} Nothing was changed.");
     }
 
-    /// <summary>With rules, an admin would lose these routes and appear as a writer, but keep ACL SETUSER.</summary>
-    public string? ConflictWith(Account account) =>
-        Role is null && Commands is [_, ..] && account.Rights.Role == Core.Accounts.Role.Admin ? AdminHasNoRules : null;
+    /// <summary>Returns why the change would not have the effect that it states, or null.</summary>
+    public string? ConflictWith(Account account)
+    {
+        if (Role is not null) return null;
+
+        // With rules, an admin would lose these routes and appear as a writer, but keep ACL SETUSER.
+        var hasRules = Commands is [_, ..];
+        if (hasRules && account.Rights.Role == Core.Accounts.Role.Admin) return AdminHasNoRules;
+
+        var mayRestrict = hasRules || Keys is not null || Channels is not null;
+        return mayRestrict && account.Rights.Selectors.Any() ? SelectorsWouldRemain : null;
+    }
 
     /// <summary>A role replaces all rules. An account that becomes an admin also loses its patterns.</summary>
     public Account ApplyTo(Account account)
