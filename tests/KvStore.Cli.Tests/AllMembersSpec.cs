@@ -84,6 +84,20 @@ public sealed class AllMembersSpec : IAsyncLifetime
     }
 
     [Fact]
+    public async Task A_backup_finds_the_members_of_a_cold_copy_that_has_been_put_back()
+    {
+        _cluster.RingEpoch = "1.9";
+        _cluster.Members = FakeCluster.Ids[..2];
+        using var endpoints = await MemberEndpoints.Open(Balanced, CancellationToken.None);
+        Assert.Equal(2, (await endpoints.Find(CancellationToken.None)).Count);
+
+        _cluster.RingEpoch = "1.4";
+        _cluster.Members = FakeCluster.Ids;
+
+        Assert.Equal(3, (await endpoints.Find(CancellationToken.None)).Count);
+    }
+
+    [Fact]
     public async Task The_upgrade_check_behind_a_load_balancer_asks_each_node()
     {
         var facts = await new UpgradeSurvey(Balanced, asksOthers: true).Take(CancellationToken.None);

@@ -42,6 +42,14 @@ internal sealed class FakeCluster : IAsyncDisposable
 
     public string Safety { get; set; } = "safe";
 
+    public string RingEpoch { get; set; } = "1.1";
+
+    /// <summary>The members of the ring.</summary>
+    public string[] Members { get; set; } = Ids;
+
+    /// <summary>The member that no node reaches, if any.</summary>
+    public string? Unreachable { get; set; }
+
     /// <summary>The requests other than those for the status.</summary>
     public ConcurrentQueue<(int Node, string Request)> Requests { get; } = [];
 
@@ -95,13 +103,19 @@ internal sealed class FakeCluster : IAsyncDisposable
     {
         node_id = Ids[node],
         cluster = new string('1', 32),
-        ring_epoch = "1.1",
+        ring_epoch = RingEpoch,
         level = 7,
         ready = true,
         safety = Safety,
         quorum = new { n = 3 },
         quorum_now = new { n = 3 },
-        members = Ids.Select((id, i) =>
-            new { node_id = id, address = $"127.0.0.1:{i + 1}", http = Advertised[i], reachable = true, highest_level = 7 }),
+        members = Members.Select((id, i) => new
+        {
+            node_id = id,
+            address = $"127.0.0.1:{i + 1}",
+            http = Advertised[i],
+            reachable = id != Unreachable,
+            highest_level = 7,
+        }),
     };
 }

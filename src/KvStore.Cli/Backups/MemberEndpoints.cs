@@ -19,6 +19,7 @@ internal sealed class MemberEndpoints : IDisposable
 
     /// <summary>The nodes for which another answers. Unlike failed ones, they are not tried until they are back.</summary>
     private readonly ConcurrentDictionary<NodeId, string> _impostors = [];
+    private readonly Dictionary<NodeId, RingEpoch> _epochs = [];
     private readonly CheckpointClient _entry;
     private Status _newest;
     private int _looks;
@@ -75,7 +76,7 @@ internal sealed class MemberEndpoints : IDisposable
         {
             var asked = _endpoints.Keys.Where(node => RetriesFailedNodes || !_problems.ContainsKey(node));
             var statuses = (await Task.WhenAll(asked.Select(node => StatusOf(node, cancelled)))).OfType<Status>().ToList();
-            _newest = statuses.Append(_newest).MaxBy(status => status.RingEpoch)!;
+            KeepNewestOf(statuses);
             if (RetriesFailedNodes) await Relocate(statuses, cancelled);
             var sought = statuses.SelectMany(status => status.Members)
                 .Where(member => !_endpoints.ContainsKey(member.NodeId)).ToList();
@@ -98,6 +99,16 @@ internal sealed class MemberEndpoints : IDisposable
 
     private string? PlaceOf(Member member) =>
         _access.Members.PlaceOf($"{member.NodeId}", member.Http, member.Address, _entry.Place);
+
+    private void KeepNewestOf(List<Status> statuses)
+    {
+        // After a cold copy is put back, the remembered ring is of a discarded history, and may lack members.
+        var hasGoneBack = statuses.Exists(status => status.RingEpoch < _epochs.GetValueOrDefault(status.NodeId));
+        if (hasGoneBack) _epochs.Clear();
+        foreach (var status in statuses) _epochs[status.NodeId] = status.RingEpoch;
+        var candidates = hasGoneBack ? statuses : statuses.Append(_newest);
+        _newest = candidates.MaxBy(status => status.RingEpoch)!;
+    }
 
     private List<NodeId> ForgetFormerMembers()
     {

@@ -1,5 +1,4 @@
 using KvStore.Core.Identity;
-using KvStore.Core.Placement;
 using KvStore.Data.Backups;
 using KvStore.Storage;
 
@@ -27,7 +26,6 @@ internal sealed class ArchiveFollower(ILogSource source, BackupWriter writer, Fo
     private readonly List<(Moment From, Moment To)> _announcedGaps = [];
     private Task<IReadOnlyList<NodeId>>? _finding;
     private IReadOnlyList<NodeId>? _members;
-    private Ring? _ring;
     private Moment? _lastCut;
     private Moment? _announced = writer.Catalog.LastStored;
     private long _committedAt;
@@ -207,16 +205,17 @@ internal sealed class ArchiveFollower(ILogSource source, BackupWriter writer, Fo
     {
         var ended = await Task.WhenAll(_pulls.Values.Where(pull => pull.IsCompleted));
         if (ended.Length == 0) return;
-        foreach (var pull in ended)
-        {
-            if (pull.Seal is not { } seal) continue;
-            if (_ring is null || seal.Ring.Epoch > _ring.Epoch) _ring = seal.Ring;
-            if (pull.IsSealed) _sealedRuns.Add(pull.Run.Id);
-        }
+        _sealedRuns.UnionWith(ended.Where(pull => pull.IsSealed).Select(pull => pull.Run.Id));
+
+        // No earlier ring is remembered, because a cold copy can bring back a node that it has removed.
+        var removed = ended.SelectMany(pull => pull.Seal?.Ring.Removed ?? []).ToHashSet();
         var committed = writer.Commit(catalog =>
         {
             var next = ended.Aggregate(catalog, (sum, pull) => pull.AddTo(sum)) with { FollowedAt = _time.GetUtcNow() };
-            next = next.JudgedSince(catalog).Close(run => _ring?.Removed.Contains(run.Node) == true);
+
+            // Only with the chunks of all nodes can the catalog tell whether the logs have a break.
+            next = ended.Aggregate(next, (sum, pull) => sum.WithEvents(pull.Run, pull.Events));
+            next = next.JudgedSince(catalog).Close(run => removed.Contains(run.Node));
             return next.Chunks.Count < LogIndex.ChunksPerPage ? next : LogIndex.ClosePage(writer.Folder.Objects, next);
         });
         foreach (var pull in ended)

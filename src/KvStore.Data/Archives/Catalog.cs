@@ -107,9 +107,9 @@ internal sealed record Catalog
         var state = new DiskState(
             checkpoint.Stamp, checkpoint.Ring.Epoch, PartitionSet.Of(checkpoint.WholePartitions),
             PartitionSet.Of(checkpoint.CopyingPartitions));
-        var begun = new LogRun(NextRun, checkpoint.Node, checkpoint.DataSet, head) { States = [state] };
+        var begun = new LogRun(NextRun, checkpoint.Node, checkpoint.DataSet, head) { Began = cut.Stamp, States = [state] };
         var earlier = Close(run => run.Node == checkpoint.Node).Runs;
-        return this with { NextRun = NextRun + 1, Runs = [.. earlier, begun], History = HistoryOrFirst.With([checkpoint.Ring]) };
+        return (this with { NextRun = NextRun + 1, Runs = [.. earlier, begun] }).WithRings(begun, [checkpoint.Ring]);
     }
 
     /// <summary>Makes the copies of a backup the bases of the runs that <see cref="Begin"/> has prepared.</summary>
@@ -136,14 +136,21 @@ internal sealed record Catalog
     public Catalog Append(LogChunk chunk, LogHead head) =>
         (this with { Chunks = [.. Chunks, chunk] }).Change(run => run.Id == chunk.Run ? run.With(chunk, head) : run);
 
-    public Catalog WithEvents(IEnumerable<ArchiveEvent> found) => this with
+    /// <summary>Adds the events of a run. Each node logs the same event, and the earliest counts.</summary>
+    public Catalog WithEvents(LogRun run, IReadOnlyList<ArchiveEvent> found)
     {
-        Events = [.. Events.Concat(found).OrderBy(one => one.Stamp).DistinctBy(one => one.Id).TakeLast(MaxEvents)],
-    };
+        if (found.Count == 0) return this;
+
+        // A cold copy may have been put back at the break, after which the cluster uses the ids of earlier events again.
+        var lastBreak = LastBreakBefore(run);
+        var earlier = Events.Where(one => one.Stamp <= lastBreak);
+        var later = Events.Where(one => one.Stamp > lastBreak).Concat(found).OrderBy(one => one.Stamp).DistinctBy(one => one.Id);
+        return this with { Events = [.. earlier.Concat(later).TakeLast(MaxEvents)] };
+    }
 
     /// <summary>Records the states and rings that a run's new chunks have.</summary>
-    public Catalog WithStates(long id, IReadOnlyList<DiskState> states, IEnumerable<Ring> rings) =>
-        (this with { History = HistoryOrFirst.With(rings) }).Change(run => run.Id == id ? run.With(states) : run);
+    public Catalog WithStates(LogRun run, IReadOnlyList<DiskState> states, IReadOnlyList<Ring> rings) =>
+        WithRings(run, rings).Change(one => one.Id == run.Id ? one.With(states) : one);
 
     /// <summary>Brings the intervals up to date with what the runs have gained since an earlier catalog.</summary>
     public Catalog JudgedSince(Catalog before)
@@ -183,6 +190,29 @@ internal sealed record Catalog
             ],
             Events = [.. Events.Where(one => one.Stamp > horizon.Stamp)],
         };
+    }
+
+    /// <summary>Returns the last stamp before a run at which all logs have ended together, or 0.</summary>
+    private long LastBreakBefore(LogRun run)
+    {
+        var began = run.Began;
+        foreach (var other in Runs.OrderByDescending(one => one.Began))
+        {
+            if (other.Reached >= began) began = Math.Min(began, other.Began);
+        }
+        return Runs.Select(one => one.Reached).Where(end => end < began).DefaultIfEmpty().Max();
+    }
+
+    /// <summary>
+    /// After a cold copy is put back, an epoch can recur with another ring. The earlier runs' states then refer to a ring that is
+    /// replaced, so their times are not judged again.
+    /// </summary>
+    private Catalog WithRings(LogRun run, IReadOnlyList<Ring> rings)
+    {
+        var history = HistoryOrFirst.With(rings);
+        if (!rings.Any(HistoryOrFirst.HasAnotherAtEpochOf)) return this with { History = history };
+        var settled = this with { History = history with { Settled = Math.Max(history.Settled, run.Began) } };
+        return settled.Change(one => one.Reached < run.Began ? one with { States = [] } : one);
     }
 
     /// <summary>False once later chunks have extended the interval over the period.</summary>

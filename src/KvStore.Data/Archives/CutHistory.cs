@@ -25,8 +25,12 @@ internal sealed record CutHistory(long Settled)
     public CutHistory With(Moment cut) =>
         this with { Cuts = [.. Cuts.Append(cut).DistinctBy(one => one.Stamp).OrderBy(one => one.Stamp)] };
 
+    /// <summary>Adds rings. They replace those of the same epochs.</summary>
     public CutHistory With(IEnumerable<Ring> rings) =>
-        this with { Rings = [.. Rings.Concat(rings).DistinctBy(ring => ring.Epoch).OrderBy(ring => ring.Epoch)] };
+        this with { Rings = [.. rings.Concat(Rings).DistinctBy(ring => ring.Epoch).OrderBy(ring => ring.Epoch)] };
+
+    public bool HasAnotherAtEpochOf(Ring ring) => Rings.Any(known =>
+        known.Epoch == ring.Epoch && !(RingStep.HaveSamePlacement(known, ring) && known.Phases.SequenceEqual(ring.Phases)));
 
     /// <summary>Settles the times that no open run can add to.</summary>
     public CutHistory Settle(IEnumerable<LogRun> runs)

@@ -28,6 +28,8 @@ internal sealed class LogPull(LogRun run, Moment cut, bool wasInterrupted, RingR
     /// <summary>Whether it has reached the cut, and found no data on the way.</summary>
     public bool IsQuiet => IsSealed && !_hasData;
 
+    public IReadOnlyList<ArchiveEvent> Events => _events;
+
     public bool IsLost { get; private set; }
 
     public string? Problem { get; private set; }
@@ -77,8 +79,8 @@ internal sealed class LogPull(LogRun run, Moment cut, bool wasInterrupted, RingR
     public Catalog AddTo(Catalog catalog)
     {
         var next = _stored.Aggregate(catalog, (sum, stored) => sum.Append(stored.Chunk, stored.Head));
-        if (_scan is { } scan) next = next.WithStates(run.Id, scan.States, scan.Rings.Append(Seal!.Ring));
-        return next.WithEvents(_events).Close(one => IsLost && one.Id == run.Id);
+        if (_scan is { } scan) next = next.WithStates(run, scan.States, [.. scan.Rings, Seal!.Ring]);
+        return next.Close(one => IsLost && one.Id == run.Id);
     }
 
     /// <summary>A run of release 0.4.0 has no states. The seal and the next ring in the log stand in for the first.</summary>

@@ -11,6 +11,14 @@ namespace KvStore.Data.Archives;
 /// <param name="Head">Where the next chunk continues.</param>
 internal sealed record LogRun(long Id, NodeId Node, ulong DataSet, LogHead Head)
 {
+    /// <summary>The stamp of its first base's cut; 0 if an earlier release has begun it.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public long Began { get; init; }
+
+    /// <summary>The highest stamp of which it has anything.</summary>
+    [JsonIgnore]
+    public long Reached => Math.Max(Began, Math.Max(Head.Mark.Stamp, Sealed?.Stamp ?? 0));
+
     /// <summary>The newest cut of which the run has all entries.</summary>
     public Moment? Sealed { get; init; }
 
