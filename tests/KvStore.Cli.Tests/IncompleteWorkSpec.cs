@@ -1,3 +1,5 @@
+using System.Net;
+using KvStore.Cli.LocalCluster;
 using KvStore.Core.Identity;
 using KvStore.Data.Backups;
 
@@ -155,6 +157,22 @@ public sealed class IncompleteWorkSpec : IAsyncLifetime
 
         Assert.Equal(exitCode, code);
         Assert.Contains($"\"healthy\":{isHealthy}", output, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task A_local_cluster_is_not_healthy_without_a_member_that_has_no_directory()
+    {
+        var folder = Directory.CreateTempSubdirectory("kv-test-");
+        var ports = _cluster.Places.Select(place => IPEndPoint.Parse(place).Port).ToList();
+        var nodes = FakeCluster.Ids[..2].Select((id, i) => new LocalNode(i + 1, id, 1, 1, ports[i], Pid: 0, ProcessStarted: 0));
+        ClusterDirectory.At(folder.FullName).Save(new ClusterLayout([.. nodes], IsFounded: true));
+        _cluster.Unreachable = Absent;
+
+        var (code, output, _) = await JsonOutputSpec.Kv("status", "--data", folder.FullName);
+
+        folder.Delete(recursive: true);
+        Assert.Equal(ExitCode.Failed, code);
+        Assert.Matches($"out of reach\\s+{Absent}", output);
     }
 
     [Fact]

@@ -25,7 +25,8 @@ internal static class StatusCommand
         var answers = await context.Cluster.AskAll(HttpMethod.Get, "/v1/status", context.Cancelled);
         var healthy = answers.All(answer => answer.Answer is { } status ? IsReady(status) : !answer.Node.Local!.IsAdmitted);
         var statuses = answers.Select(answer => answer.Answer).OfType<JsonElement>().ToList();
-        healthy &= !IsEndangered(statuses);
+        var lost = LostMembers(context.Cluster.Layout!, statuses);
+        healthy &= lost.Count == 0 && !IsEndangered(statuses);
         if (context.WantsJson)
         {
             var nodes = answers.Select(a => new { index = a.Node.Local!.Index, up = a.Answer is not null, status = a.Answer });
@@ -36,6 +37,7 @@ internal static class StatusCommand
         foreach (var (node, status) in answers)
             if (status is { } s) AddUp(table, node.Name, s);
             else AddDown(table, node.Name, StateOf(node.Local!), node.Local!.Id, $"127.0.0.1:{node.Local.RemotingPort}");
+        foreach (var member in lost) AddDown(table, "", "out of reach", member.Text("node_id"), member.Text("address"));
         table.Write(Console.Out);
         foreach (var stranger in context.Cluster.Strangers) HttpVerb.Remark(stranger);
         var reasons = WhyStopped(context.Cluster, answers.Where(one => one.Answer is null).Select(one => one.Node.Local!));
@@ -69,6 +71,15 @@ internal static class StatusCommand
         Remark(context, [status], explained: []);
         return healthy ? ExitCode.Done : ExitCode.Failed;
     }
+
+    /// <summary>Returns the members that no node reaches, and that have no directory here, as after a partial restore.</summary>
+    private static List<JsonElement> LostMembers(ClusterLayout layout, List<JsonElement> statuses) =>
+    [
+        .. from member in statuses.SelectMany(status => status.Items("members"))
+           group member by member.Text("node_id") into views
+           where layout.Nodes.All(node => node.Id != views.Key) && !views.Any(view => view.Is("reachable"))
+           select views.First(),
+    ];
 
     /// <summary>Copies that are only catching up, as after a start, are degraded and not at risk.</summary>
     private static bool IsEndangered(List<JsonElement> statuses) =>
