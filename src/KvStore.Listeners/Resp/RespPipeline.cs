@@ -78,7 +78,7 @@ internal sealed class RespPipeline(
     private volatile bool _isComplete;
 
     /// <summary>
-    /// Incremented when a flush starts and when it ends. While it is odd, replies are waiting for the client to read.
+    /// Incremented before and after a flush that must wait. While it is odd, the client has replies to read.
     /// </summary>
     private long _flushes;
 
@@ -581,11 +581,17 @@ internal sealed class RespPipeline(
         Math.Min(1 + transaction.Commands.Sum(step => SlotsOf(step.Info, step.Command.Arguments)), limits.MaxInFlight / 2);
 
     /// <summary>Flushes the output. Returns false if the connection is closed.</summary>
-    private async ValueTask<bool> Flush(CancellationToken closed)
+    private ValueTask<bool> Flush(CancellationToken closed)
     {
         session.Statistics.RecordWrite(output.UnflushedBytes);
+        var flush = output.FlushAsync(closed);
+        return flush.IsCompletedSuccessfully ? new(!flush.Result.IsCompleted) : AwaitClient(flush);
+    }
+
+    private async ValueTask<bool> AwaitClient(ValueTask<FlushResult> flush)
+    {
         Volatile.Write(ref _flushes, _flushes + 1);
-        var flushed = await memory.AwaitClient(output.FlushAsync(closed), _cancelFlush);
+        var flushed = await memory.AwaitClient(flush, _cancelFlush);
         Volatile.Write(ref _flushes, _flushes + 1);
         return !flushed.IsCompleted;
     }

@@ -3,29 +3,16 @@ using System.Threading.Tasks.Sources;
 namespace KvStore.Transport.Loop;
 
 /// <summary>
-/// One direction of a <see cref="LoopStream"/>: whether the socket may be ready, and the one operation that waits for it. It is
-/// reused for each operation, whose continuation runs on the loop.
-/// <para>Invariant: the state is cleared before each attempt, so an event that arrives during the attempt is not lost.</para>
+/// An asynchronous read or write of a <see cref="LoopStream"/>. It is reused for each operation, whose continuation runs on the
+/// loop.
 /// </summary>
-internal abstract class LoopOperation(EventLoop loop, Stage stage) : IValueTaskSource<int>, IValueTaskSource, IThreadPoolWorkItem
+internal abstract class LoopOperation(Readiness ready, Stage stage) : IValueTaskSource<int>, IValueTaskSource, IThreadPoolWorkItem
 {
     private ManualResetValueTaskSourceCore<int> _completion;
     private CancellationToken _cancelled;
     private CancellationTokenRegistration _registration;
-    private State _state = State.Ready;
 
-    private enum State
-    {
-        NotReady,
-        Ready,
-        Waiting,
-    }
-
-    /// <summary>Reports that an attempt may now succeed or fail. Thread-safe.</summary>
-    public void Signal()
-    {
-        if (Interlocked.Exchange(ref _state, State.Ready) == State.Waiting) loop.Post(this);
-    }
+    protected Readiness Ready => ready;
 
     public int GetResult(short token) => _completion.GetResult(token);
 
@@ -53,27 +40,24 @@ internal abstract class LoopOperation(EventLoop loop, Stage stage) : IValueTaskS
         }
         if (result is null)
         {
-            AwaitSignal();
+            ready.Await(this);
             return;
         }
         _registration.Unregister();
         _completion.SetResult(result.Value);
     }
 
-    /// <summary>Makes a non-blocking system call. Returns null if the operation must wait for the socket.</summary>
+    /// <summary>Clears the readiness, and makes a system call. Returns null if it must wait for the socket.</summary>
     protected abstract int? Transfer();
 
     protected int? Attempt()
     {
-        Interlocked.Exchange(ref _state, State.NotReady);
-        if (_cancelled.IsCancellationRequested)
-        {
-            // The cleared signal may also have stood for data, which the next operation must find.
-            Signal();
-            throw new OperationCanceledException(_cancelled);
-        }
-        StageMeter.CountSystemCall();
-        return Transfer();
+        _cancelled.ThrowIfCancellationRequested();
+        var result = Transfer();
+
+        // The transfer may have cleared the signal of a cancellation.
+        if (result is null) _cancelled.ThrowIfCancellationRequested();
+        return result;
     }
 
     /// <summary>Sets the cancellation token of the next operation.</summary>
@@ -84,13 +68,8 @@ internal abstract class LoopOperation(EventLoop loop, Stage stage) : IValueTaskS
     {
         _completion.Reset();
         var version = _completion.Version;
-        _registration = _cancelled.UnsafeRegister(static operation => ((LoopOperation)operation!).Signal(), this);
-        AwaitSignal();
+        _registration = _cancelled.UnsafeRegister(static ready => ((Readiness)ready!).Signal(), ready);
+        ready.Await(this);
         return version;
-    }
-
-    private void AwaitSignal()
-    {
-        if (Interlocked.CompareExchange(ref _state, State.Waiting, State.NotReady) != State.NotReady) loop.Post(this);
     }
 }

@@ -10,13 +10,17 @@ namespace KvStore.Transport.Loop;
 /// thread unless the socket is full.</para>
 /// <para>One reader and one writer at a time; any thread may dispose of it, which fails the pending operations.</para>
 /// </summary>
-internal sealed class LoopStream : Stream, IGatherWriter
+internal sealed class LoopStream : Stream, ISocketReader, IGatherWriter
 {
     private readonly Socket _socket;
     private readonly Poller _poller;
+    private readonly Readiness _readable, _writable;
     private readonly Reading _reading;
     private readonly Writing _writing;
     private readonly long _id;
+
+    /// <summary>Whether the end of the stream may be queued behind the data. It has no further event.</summary>
+    private volatile bool _isEnding;
 
     /// <param name="socket">A socket that is connected or connecting.</param>
     /// <param name="loop">The loop.</param>
@@ -24,8 +28,12 @@ internal sealed class LoopStream : Stream, IGatherWriter
     public LoopStream(Socket socket, EventLoop loop, Stage stage)
     {
         socket.Blocking = false;
-        (_socket, _poller) = (socket, loop.Poller);
-        (_reading, _writing) = (new Reading(socket, loop, stage), new Writing(socket, loop, stage));
+        _socket = socket;
+        _poller = loop.Poller;
+        _readable = new Readiness(loop);
+        _writable = new Readiness(loop);
+        _reading = new Reading(this, stage);
+        _writing = new Writing(socket, _writable, stage);
         _id = _poller.Watch(this, socket.SafeHandle);
     }
 
@@ -71,6 +79,26 @@ internal sealed class LoopStream : Stream, IGatherWriter
         }
     }
 
+    public int? TryRead(Span<byte> buffer)
+    {
+        _readable.Clear();
+        if (_isEnding) _readable.Signal();
+        StageMeter.CountSystemCall();
+
+        // SslStream reads no bytes to wait for data without holding a buffer.
+        var error = SocketError.Success;
+        var count = buffer.IsEmpty ? 0 : _socket.Receive(buffer, SocketFlags.None, out error);
+        if (error == SocketError.WouldBlock) return null;
+
+        // A short read has drained the socket (epoll(7)), so the next one waits for an event without a system call.
+        if (count == buffer.Length) _readable.Signal();
+        return error == SocketError.Success ? count : throw Failure(error);
+    }
+
+    public void WhenReadable(IThreadPoolWorkItem reader) => _readable.Await(reader);
+
+    public void WakeReader() => _readable.Signal();
+
     public override ValueTask<int> ReadAsync(Memory<byte> buffer, CancellationToken cancellationToken = default) =>
         _reading.Begin(buffer, cancellationToken);
 
@@ -106,9 +134,9 @@ internal sealed class LoopStream : Stream, IGatherWriter
     /// <summary>Handles an event of the socket. <paramref name="isEnding"/> means that the peer has closed or reset it.</summary>
     internal void OnReady(bool canRead, bool canWrite, bool isEnding)
     {
-        if (isEnding) _reading.IsEnding = true;
-        if (canRead || isEnding) _reading.Signal();
-        if (canWrite || isEnding) _writing.Signal();
+        if (isEnding) _isEnding = true;
+        if (canRead || isEnding) _readable.Signal();
+        if (canWrite || isEnding) _writable.Signal();
     }
 
     protected override void Dispose(bool disposing)
@@ -125,35 +153,26 @@ internal sealed class LoopStream : Stream, IGatherWriter
         return new IOException(cause.Message, cause);
     }
 
-    private sealed class Reading(Socket socket, EventLoop loop, Stage stage) : LoopOperation(loop, stage)
+    private sealed class Reading(LoopStream stream, Stage stage) : LoopOperation(stream._readable, stage)
     {
-        /// <summary>Whether the end of the stream may be queued behind the data. It has no further event.</summary>
-        public volatile bool IsEnding;
-
         private Memory<byte> _buffer;
 
         public ValueTask<int> Begin(Memory<byte> buffer, CancellationToken cancelled)
         {
             _buffer = buffer;
             Use(cancelled);
-            if (IsEnding) Signal();
             return new ValueTask<int>(this, Suspend());
         }
 
         protected override int? Transfer()
         {
-            // SslStream reads no bytes to wait for data without holding a buffer.
-            var error = SocketError.Success;
-            var count = _buffer.IsEmpty ? 0 : socket.Receive(_buffer.Span, SocketFlags.None, out error);
-            if (error == SocketError.WouldBlock) return null;
-            // A short read has drained the socket (epoll(7)), so the next one waits for an event without a system call.
-            if (count == _buffer.Length) Signal();
-            _buffer = default;
-            return error == SocketError.Success ? count : throw Failure(error);
+            var count = stream.TryRead(_buffer.Span);
+            if (count is not null) _buffer = default;
+            return count;
         }
     }
 
-    private sealed class Writing(Socket socket, EventLoop loop, Stage stage) : LoopOperation(loop, stage)
+    private sealed class Writing(Socket socket, Readiness writable, Stage stage) : LoopOperation(writable, stage)
     {
         private ReadOnlyMemory<byte> _rest;
         private List<ArraySegment<byte>>? _buffers;
@@ -181,6 +200,8 @@ internal sealed class LoopStream : Stream, IGatherWriter
 
         protected override int? Transfer()
         {
+            Ready.Clear();
+            StageMeter.CountSystemCall();
             _isConnecting = _isConnecting && !socket.Poll(0, SelectMode.SelectWrite) && !socket.Poll(0, SelectMode.SelectError);
             if (_isConnecting) return null;
             if (_buffers is not null) return TransferAll(_buffers);

@@ -1,10 +1,10 @@
 using System.Buffers;
-using System.IO.Pipelines;
 using KvStore.Listeners.Resp.Sockets;
+using KvStore.Transport.Loop;
 
 namespace KvStore.Listeners.Tests.Resp;
 
-/// <summary>Tests a connection's input, with a stream or a pipe for its socket.</summary>
+/// <summary>Tests a connection's input, with a socket in memory.</summary>
 public sealed class SocketInputSpec
 {
     [Fact]
@@ -12,7 +12,7 @@ public sealed class SocketInputSpec
     {
         var (random, sent, received) = (new Random(1), new byte[500_000], new List<byte>());
         random.NextBytes(sent);
-        var input = new SocketInput(new MemoryStream(sent));
+        var input = new SocketInput(new FakeSocket(sent));
         while (await input.ReadAsync() is not { IsCompleted: true, Buffer.IsEmpty: true } and var read)
         {
             var taken = read.Buffer.Slice(0, Math.Min(read.Buffer.Length, random.Next(6000)));
@@ -26,7 +26,7 @@ public sealed class SocketInputSpec
     public async Task A_large_request_takes_few_reads_and_leaves_a_small_buffer()
     {
         const int RequestBytes = 200_000;
-        var input = new SocketInput(new MemoryStream(new byte[2 * RequestBytes]));
+        var input = new SocketInput(new FakeSocket(new byte[2 * RequestBytes]));
         var reads = 1;
         var read = await input.ReadAsync();
         for (; read.Buffer.Length < RequestBytes; reads++)
@@ -43,8 +43,8 @@ public sealed class SocketInputSpec
     [Fact]
     public async Task A_cancellation_ends_one_read_and_loses_no_input()
     {
-        var socket = new Pipe();
-        var input = new SocketInput(socket.Reader.AsStream());
+        var socket = new FakeSocket(bytes: null);
+        var input = new SocketInput(socket);
         using var gone = new CancellationTokenSource();
         var waiting = input.ReadAsync(gone.Token).AsTask();
         input.CancelPendingRead();
@@ -55,7 +55,32 @@ public sealed class SocketInputSpec
         await gone.CancelAsync();
         await Assert.ThrowsAnyAsync<OperationCanceledException>(() => waiting);
 
-        await socket.Writer.WriteAsync(new byte[3]);
+        socket.Receive(new byte[3]);
         Assert.Equal(3, (await input.ReadAsync()).Buffer.Length);
+    }
+
+    /// <summary>Has no input until it receives some, and ends after that. It runs its reader on the calling thread.</summary>
+    private sealed class FakeSocket(byte[]? bytes) : ISocketReader
+    {
+        private MemoryStream? _input = bytes is null ? null : new(bytes);
+        private IThreadPoolWorkItem? _waiting;
+
+        public void Receive(byte[] arriving)
+        {
+            _input = new MemoryStream(arriving);
+            WakeReader();
+        }
+
+        public int? TryRead(Span<byte> buffer) => _input?.Read(buffer);
+
+        public void WhenReadable(IThreadPoolWorkItem reader)
+        {
+            _waiting = reader;
+            if (_input is not null) WakeReader();
+        }
+
+        public void WakeReader() => Interlocked.Exchange(ref _waiting, null)?.Execute();
+
+        public void Dispose() => _input?.Dispose();
     }
 }

@@ -1,30 +1,28 @@
 using System.Buffers;
-using System.Diagnostics.CodeAnalysis;
 using System.IO.Pipelines;
-using System.Runtime.CompilerServices;
+using System.Threading.Tasks.Sources;
+using KvStore.Transport.Loop;
 
 namespace KvStore.Listeners.Resp.Sockets;
 
 /// <summary>
-/// The input of a connection on the event loop. Unlike .NET's reader for streams, it keeps its buffer and its cancellation
-/// callback from one read to the next. One reader at a time; any thread may cancel a read.
+/// The input of a connection on the event loop. When the socket is ready, the loop reads it and calls the connection's parser,
+/// with no task in between. Unlike .NET's reader for streams, it keeps its buffer and its cancellation callback from one read to
+/// the next. One reader at a time; any thread may cancel a read.
 /// </summary>
-[SuppressMessage("Design", "CA1001", Justification = "The token source has no timer, and may be canceled at any time.")]
-internal sealed class SocketInput : PipeReader
+internal sealed class SocketInput : PipeReader, IValueTaskSource<ReadResult>, IThreadPoolWorkItem
 {
     private const int BufferBytes = 4096, MaxBufferBytes = 64 * 1024, MinReadBytes = 1024;
 
-    private readonly Stream _socket;
+    private readonly ISocketReader _socket;
     private Segment _head, _tail;
     private int _consumed;
     private bool _hasUnexamined, _hasEnded, _isCancelPending;
+    private ManualResetValueTaskSourceCore<ReadResult> _read;
+    private CancellationToken _cancelled;
+    private CancellationTokenRegistration _wakesOnCancel;
 
-    /// <summary>Ends the read from the socket, for the caller's token or for <see cref="CancelPendingRead"/>.</summary>
-    private CancellationTokenSource _interrupt = new();
-
-    private CancellationTokenRegistration _link;
-
-    public SocketInput(Stream socket)
+    public SocketInput(ISocketReader socket)
     {
         _socket = socket;
         _head = _tail = new Segment(BufferBytes);
@@ -40,32 +38,20 @@ internal sealed class SocketInput : PipeReader
         }
     }
 
-    [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
-    public override async ValueTask<ReadResult> ReadAsync(CancellationToken cancellationToken = default)
+    public override ValueTask<ReadResult> ReadAsync(CancellationToken cancellationToken = default)
     {
-        if (_link.Token != cancellationToken)
+        if (_cancelled != cancellationToken)
         {
-            _link.Unregister();
-            _link = cancellationToken.UnsafeRegister(static input => ((SocketInput)input!).Interrupt(), this);
+            _cancelled = cancellationToken;
+            _wakesOnCancel.Unregister();
+            _wakesOnCancel = cancellationToken.UnsafeRegister(static socket => ((ISocketReader)socket!).WakeReader(), _socket);
         }
-        while (true)
-        {
-            // Replaced before its causes are checked, so that none is missed.
-            if (_interrupt.IsCancellationRequested) Interlocked.Exchange(ref _interrupt, new CancellationTokenSource());
-            cancellationToken.ThrowIfCancellationRequested();
-            if (TryRead(out var result)) return result;
-            if (_tail.Bytes.Length - _tail.Length < MinReadBytes) _tail = _tail.Append(NextBufferBytes);
-            try
-            {
-                var count = await _socket.ReadAsync(_tail.Bytes.AsMemory(_tail.Length), _interrupt.Token);
-                _tail.Length += count;
-                (_hasUnexamined, _hasEnded) = (true, count == 0);
-            }
-            catch (OperationCanceledException) when (_interrupt.IsCancellationRequested)
-            {
-                // The next round finds the cause.
-            }
-        }
+        if (cancellationToken.IsCancellationRequested) return ValueTask.FromCanceled<ReadResult>(cancellationToken);
+        if (TryRead(out var result)) return new(result);
+        _read.Reset();
+        var waiting = new ValueTask<ReadResult>(this, _read.Version);
+        _socket.WhenReadable(this);
+        return waiting;
     }
 
     public override bool TryRead(out ReadResult result)
@@ -98,16 +84,57 @@ internal sealed class SocketInput : PipeReader
     public override void CancelPendingRead()
     {
         Interlocked.Exchange(ref _isCancelPending, true);
-        Interrupt();
+        _socket.WakeReader();
     }
 
     /// <summary>Closes the socket. The buffers do not return to the pool, because a read may still use them.</summary>
     public override void Complete(Exception? exception = null) => _socket.Dispose();
 
+    void IThreadPoolWorkItem.Execute()
+    {
+        StageMeter.Enter(Stage.Port);
+        try
+        {
+            // The socket is read first, because that clears the signal of a cancellation too.
+            Receive();
+            _cancelled.ThrowIfCancellationRequested();
+        }
+        catch (Exception failure)
+        {
+            // Whatever has failed, the connection must learn of it, and close.
+            _read.SetException(failure);
+            return;
+        }
+        if (TryRead(out var result)) _read.SetResult(result);
+        else _socket.WhenReadable(this);
+    }
+
+    ReadResult IValueTaskSource<ReadResult>.GetResult(short token)
+    {
+        var result = _read.GetResult(token);
+
+        // The result refers to the first buffer, and through it to all those of a large request.
+        _read.Reset();
+        return result;
+    }
+
+    ValueTaskSourceStatus IValueTaskSource<ReadResult>.GetStatus(short token) => _read.GetStatus(token);
+
+    void IValueTaskSource<ReadResult>.OnCompleted(
+        Action<object?> continuation, object? state, short token, ValueTaskSourceOnCompletedFlags flags) =>
+        _read.OnCompleted(continuation, state, token, flags);
+
+    private void Receive()
+    {
+        if (_tail.Bytes.Length - _tail.Length < MinReadBytes) _tail = _tail.Append(NextBufferBytes);
+        if (_socket.TryRead(_tail.Bytes.AsSpan(_tail.Length)) is not { } count) return;
+        _tail.Length += count;
+        _hasUnexamined = true;
+        _hasEnded = count == 0;
+    }
+
     private bool IsEnd(SequencePosition position) =>
         ((Segment)position.GetObject()!).RunningIndex + position.GetInteger() == _tail.RunningIndex + _tail.Length;
-
-    private void Interrupt() => Volatile.Read(ref _interrupt).Cancel();
 
     private sealed class Segment(int capacity) : ReadOnlySequenceSegment<byte>
     {
