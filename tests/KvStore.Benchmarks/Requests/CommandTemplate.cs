@@ -61,6 +61,16 @@ internal sealed class CommandTemplate
         new($"XADD stream:{Key} * field {Value(Noise)}"),
     ];
 
+    /// <summary>The writes of one member of a large collection. The key's digits choose the member.</summary>
+    public static IReadOnlyList<CommandTemplate> MemberWrites { get; } =
+    [
+        new($"HSET large-hash {Key} 1{Noise}"),
+        new($"ZADD large-zset 1{Noise} {Key}"),
+
+        // Adding a member that exists would write nothing, so this set grows.
+        new($"SADD large-set {Key}:{Noise}"),
+    ];
+
     public string Name { get; }
 
     public int Replies { get; }

@@ -15,6 +15,7 @@ internal sealed record Part(string Name, Action<Testbed> Print, bool UsesSharedC
         new("multi", TransactionsPart.Print, UsesSharedCluster: true),
         new("redis-benchmark", RedisBenchmarkPart.Print, UsesSharedCluster: true, UsesLastRelease: true),
         new("values", ValuesPart.Print, UsesSharedCluster: true),
+        new("collections", CollectionsPart.Print, UsesSharedCluster: true),
         new("pipelines", PipelinesPart.Print, UsesLastRelease: true),
         new("blocked", BlockedClientsPart.Print),
         new("bullmq", BullMqPart.Print),
