@@ -55,7 +55,7 @@ internal static class StartBanner
         var clients = tls.AsksClients ? "need a certificate" : "need no certificate";
         return string.Create(CultureInfo.InvariantCulture,
             $"{tls.Certificate.Subject} by {tls.Certificate.Issuer}, "
-            + $"until {tls.Certificate.NotAfter:yyyy-MM-dd}; clients {clients}");
+            + $"until {tls.FirstToExpire().NotAfter:yyyy-MM-dd}; clients {clients}");
     }
 
     private static string How(bool isUnbroken, uint start) =>

@@ -38,20 +38,31 @@ internal sealed class RevocationCommands
             table.Write(Console.Out);
         }));
 
+    /// <summary>Returns the first certificate of a file. Only its issuers may follow it.</summary>
     private static X509Certificate2 Load(string file)
     {
+        var found = new X509Certificate2Collection();
         try
         {
-            return X509Certificate2.CreateFromPem(File.ReadAllText(file));
+            found.ImportFromPem(File.ReadAllText(file));
         }
         catch (Exception problem)
             when (problem is IOException or UnauthorizedAccessException or CryptographicException or ArgumentException)
         {
+            throw Unreadable(file, problem.Message);
+        }
+        if (found.Count == 0) throw Unreadable(file, "it has no line -----BEGIN CERTIFICATE-----");
+        var issuers = found.Select(certificate => certificate.Issuer).ToHashSet(StringComparer.Ordinal);
+        if (found.Skip(1).FirstOrDefault(certificate => !issuers.Contains(certificate.Subject)) is { } further)
             throw new CliException(
                 ExitCode.Usage,
-                $"{file} has no readable certificate ({problem.Message}); nothing was changed. Give its .pem file.");
-        }
+                $"{file} has several certificates, such as {found[0].Subject} and {further.Subject}; nothing was changed. "
+                + "Run the command with a file for each.");
+        return found[0];
     }
+
+    private static CliException Unreadable(string file, string cause) =>
+        new(ExitCode.Usage, $"{file} has no readable certificate ({cause}); nothing was changed. Give its .pem file.");
 
     private static void CheckRevocable(X509Certificate2 certificate)
     {
@@ -60,7 +71,9 @@ internal sealed class RevocationCommands
                 ExitCode.Failed,
                 $"{certificate.Subject} is self-signed, as an authority's certificate is; nothing was changed. "
                 + "To stop trusting an authority, remove it from the nodes' ca files.");
-        if (certificate.Extensions.OfType<X509EnhancedKeyUsageExtension>()
+        if (certificate.Extensions.OfType<X509BasicConstraintsExtension>().Any(constraints => constraints.CertificateAuthority))
+            HttpVerb.Remark($"warning: {certificate.Subject} is an authority. Every certificate that it has signed is refused.");
+        else if (certificate.Extensions.OfType<X509EnhancedKeyUsageExtension>()
             .Any(uses => uses.EnhancedKeyUsages[ServerUse] is not null))
             HttpVerb.Remark(
                 $"warning: {certificate.Subject} is a node certificate. "

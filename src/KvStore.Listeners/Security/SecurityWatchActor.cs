@@ -8,8 +8,8 @@ using KvStore.Wire;
 namespace KvStore.Listeners.Security;
 
 /// <summary>
-/// Logs security warnings at startup, then repeats them: every minute for unprotected ports, and every day for a certificate that
-/// is about to expire. It changes nothing.
+/// Logs security warnings at startup, then repeats them: every minute for unprotected ports, and every day for a certificate or
+/// issuer that is about to expire. It changes nothing.
 /// </summary>
 internal sealed class SecurityWatchActor : ReceiveActor
 {
@@ -61,7 +61,7 @@ internal sealed class SecurityWatchActor : ReceiveActor
 
     private void OnLookAtTime()
     {
-        var certificate = _tls()!.Certificate;
+        var certificate = _tls()!.FirstToExpire();
         var end = certificate.NotAfter;
         var left = end - Context.System.Scheduler.Now.LocalDateTime;
         if (left < TimeSpan.Zero)

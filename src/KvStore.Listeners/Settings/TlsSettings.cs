@@ -42,6 +42,11 @@ internal sealed record TlsSettings(
     /// <summary>Problems that need attention but do not prevent a start.</summary>
     public IReadOnlyList<string> Warnings { get; private init; } = [];
 
+    /// <summary>Returns the certificate or issuer that expires first. Other nodes refuse this one from then on.</summary>
+    public X509Certificate2 FirstToExpire() =>
+        new PresentedChain(Certificate, Chain, ListenerRuntime.Machine.Time.GetUtcNow().LocalDateTime)
+            .IssuersUnder(Authorities).Prepend(Certificate).MinBy(certificate => certificate.NotAfter)!;
+
     /// <summary>Whether any TLS file is configured, validly or not.</summary>
     internal static bool IsWanted(SettingsReader reader) =>
         reader.Text(CertificatePath).Length > 0 || reader.Text(KeyPath).Length > 0 || reader.Text(AuthorityPath).Length > 0;

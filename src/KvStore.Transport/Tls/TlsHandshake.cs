@@ -111,6 +111,13 @@ internal sealed class TlsHandshake : IDisposable
         }, token));
     }
 
+    /// <summary>Returns the certificates that other nodes depend on too: the issuers, and its own if it is shared.</summary>
+    public IReadOnlyList<X509Certificate2> SharedCertificates()
+    {
+        var keys = Keys;
+        return keys.Own is { } own && Trusted.IsUsedByNode(own) ? [own, .. keys.OwnIssuers()] : keys.OwnIssuers();
+    }
+
     public void Dispose()
     {
         Watch.Dispose();

@@ -66,6 +66,9 @@ internal sealed class TlsKeys
     /// <summary>Returns whether an application may connect to a peer. Only its CA file tells it the nodes' issuer.</summary>
     public bool IsNodeForApplications(PresentedChain peer) => ListsNodeUses(peer) && _listedIssuers.AreAbove(peer, NodeUses);
 
+    /// <summary>Returns the issuers of the certificate, from the nearest to the root.</summary>
+    public IReadOnlyList<X509Certificate2> OwnIssuers() => OwnChain?.IssuersUnder(Authorities) ?? [];
+
     public bool IsClient(PresentedChain peer) => _clientIssuers.AreAbove(peer, PresentedChain.ClientUse);
 
     /// <summary>

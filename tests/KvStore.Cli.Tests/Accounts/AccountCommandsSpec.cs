@@ -117,6 +117,23 @@ public sealed class AccountCommandsSpec(AccountCommandsSpec.OpenNode node) : ICl
     }
 
     [Fact]
+    public async Task A_file_to_revoke_may_have_issuers_but_no_second_certificate()
+    {
+        var (first, second, both) = ($"{node.Folder}/first.pem", $"{node.Folder}/second.pem", $"{node.Folder}/both.pem");
+        node.Authority.IssueBy(node.Folder, "first", issuer: "applications", TestAuthority.ClientUse);
+        node.Authority.Issue(node.Folder, "second", isClient: true);
+        await File.WriteAllLinesAsync(both, [await File.ReadAllTextAsync(first), await File.ReadAllTextAsync(second)]);
+
+        var (code, _, errors) = await Kv(node, $"cert revoke {both}");
+
+        Assert.Equal(ExitCode.Usage, code);
+        Assert.Contains("CN=second", errors, StringComparison.Ordinal);
+        Assert.Empty(Catalogue.Revoked);
+        Assert.Contains("(CN=first)", await Done($"cert revoke {first}"), StringComparison.Ordinal);
+        await Done($"cert unrevoke {first}");
+    }
+
+    [Fact]
     public async Task A_backup_holds_the_accounts_and_they_can_be_restored_apart_from_the_keys()
     {
         var folder = Path.Combine(node.Folder, "backups");

@@ -43,6 +43,24 @@ public sealed class SecurityWatchSpec : ActorSpec
         else ExpectLogged<Error>("The certificate CN=n1 expired at");
     }
 
+    [Fact]
+    public void An_issuer_that_expires_before_the_certificate_is_logged()
+    {
+        var now = Sys.Scheduler.Now;
+        using var issuerKey = ECDsa.Create(ECCurve.NamedCurves.nistP256);
+        using var key = ECDsa.Create(ECCurve.NamedCurves.nistP256);
+        var request = new CertificateRequest("CN=issuer", issuerKey, HashAlgorithmName.SHA256);
+        request.CertificateExtensions.Add(X509BasicConstraintsExtension.CreateForCertificateAuthority());
+        using var issuer = request.CreateSelfSigned(now, now.AddDays(3));
+        using var own = new CertificateRequest("CN=n1", key, HashAlgorithmName.SHA256)
+            .Create(issuer.SubjectName, X509SignatureGenerator.CreateForECDsa(issuerKey), now, now.AddYears(1), [1]);
+        var tls = new TlsSettings(own, [], [issuer], AsksClients: false);
+
+        Sys.ActorOf(SecurityWatchActor.Props(Listeners(""), () => tls));
+
+        ExpectLogged<Warning>("The certificate CN=issuer expires at");
+    }
+
     private void Advance(TimeSpan time) => ((TestScheduler)Sys.Scheduler).Advance(time);
 
     private void ExpectLogged<T>(string text) where T : LogEvent =>

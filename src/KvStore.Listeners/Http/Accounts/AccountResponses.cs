@@ -22,6 +22,7 @@ internal static class AccountResponses
         var access = RequestAccess.Of(request);
         access.Release();
         if (access.Refusal is { } refusal) return AccessMiddleware.Denied(refusal);
+        if (WhyCutsOffNodes(node, change) is { } danger) return Refused(StatusCodes.Status409Conflict, danger);
         var answer = await new AccountChanges(node.RingOwner).Make(change);
         var response = new Dictionary<string, object>
         {
@@ -69,6 +70,24 @@ internal static class AccountResponses
         node.Settings.Cluster.Secret is { Length: > 0 } secret && key.Decrypt(secret) is not null;
 
     public static string? Instant(long seconds) => KeyEndpoints.Instant(seconds * 1000);
+
+    /// <summary>Returns why a change would separate the nodes, or null. Without a majority, nobody could undo it.</summary>
+    public static string? WhyCutsOffNodes(KvNode node, AccountChange change)
+    {
+        IReadOnlyList<RevokedCertificate> revoked = change switch
+        {
+            AccountChange.Revoke revoke => [revoke.Certificate],
+            AccountChange.Restore restore => restore.Backup.Revoked,
+            _ => [],
+        };
+        if (revoked.Count == 0 || node.Tls is not { } tls) return null;
+        var needed = tls.SharedCertificates()
+            .FirstOrDefault(one => revoked.Any(other => other.Id.Matches(CertificateId.Of(one))));
+        return needed is null
+            ? null
+            : $"The nodes need the certificate {needed.Subject} to reach each other, so revoking it would stop the cluster. "
+                + "Nothing was changed. First give every node a certificate that does not depend on it.";
+    }
 
     public static IResult Refused(int status, string message) =>
         Results.Json(new { schema = 1, outcome = "refused", message, epoch = "" }, statusCode: status);

@@ -26,8 +26,9 @@ internal sealed class AccountRestoreEndpoints(KvNode node)
     {
         if (!(await Read(request)).TryGet(out var backup, out var problem)) return ValueResponses.Of(problem);
         var ring = node.Ring;
-        if (RingSteps.ChangeAccounts(ring, new AccountChange.Restore(backup), out _) is { } refusal)
-            return AccountResponses.Refused(StatusCodes.Status409Conflict, refusal.Message);
+        var change = new AccountChange.Restore(backup);
+        var refusal = RingSteps.ChangeAccounts(ring, change, out _)?.Message ?? AccountResponses.WhyCutsOffNodes(node, change);
+        if (refusal is not null) return AccountResponses.Refused(StatusCodes.Status409Conflict, refusal);
         return Results.Json(new
         {
             schema = 1,
