@@ -33,11 +33,20 @@ internal sealed class RespCommandTable(IEnumerable<RespCommandInfo> commands, Co
             : !session.IsAuthenticated && !info.Has(CommandFlags.BeforeAuthentication)
                 ? session.Login.NoAuthentication("Authentication required.")
             : guard.Refusal(info, command, session) is { } denied ? denied
+            : session.LacksBucket && UsesBucket(info) ? NoBucket
             : session.IsInSubscribedMode && !IsForSubscribers(info) ? NotForSubscribers(info, command, session)
             : session.IsMonitor && (info.IsWrite || info.Has(CommandFlags.Reads)) ? NotForMonitors
             : session.Slots?.Redirect(info, command.Arguments, isInTransaction: session.Transaction is not null);
 
     private static readonly RespReply.Error NotForMonitors = new("ERR", "Replica can't interact with the keyspace");
+
+    private static readonly RespReply.Error NoBucket = new(
+        "ERR",
+        "the last KV.USE of this connection has failed, so this command would use another bucket; nothing was done. "
+        + "Send KV.USE with a bucket that exists.");
+
+    private static bool UsesBucket(RespCommandInfo info) => info.IsWrite || info.Keys != KeyPositions.None
+        || info.Has(CommandFlags.Reads | CommandFlags.CountsKeys | CommandFlags.TouchesAnyKey);
 
     private static RespCommandInfo RequireRule(RespCommandInfo command) =>
         command.Rule is { } rule && command.Subcommands.All(one => rule.Subcommands?.ContainsKey(one.Name) != false)

@@ -142,6 +142,9 @@ internal sealed class RespPipeline(
         var (known, statistics) = _recent.Find(command);
         var refused = commands.Refusal(known, command, session);
         var info = refused is null ? known : null;
+
+        // Only success clears this, so it also covers the refusals that never reach the command.
+        if (command.Name == "KV.USE") session.LacksBucket = true;
         session.Activity.LastCommand = statistics?.Name;
         // Refuse an oversized value first, so that it is not held while waiting for capacity.
         var argumentBytes = BytesOf(command.Arguments);

@@ -75,6 +75,11 @@ internal sealed class RespSession(
     /// </summary>
     public bool? HasSelected { get; set; }
 
+    /// <summary>
+    /// Whether the last KV.USE has failed. A pipeline's later commands are meant for that bucket, and would use the previous one.
+    /// </summary>
+    public bool LacksBucket { get; set; }
+
     public SessionLogin Login => field ?? Interlocked.CompareExchange(ref field, new SessionLogin(Close), null) ?? field;
 
     /// <summary>The current rights. They can change at any time.</summary>
@@ -215,6 +220,7 @@ internal sealed class RespSession(
         Bucket = firstBucket ?? BucketName.Default;
         Database = 0;
         HasSelected = null;
+        LacksBucket = false;
         SyncOptions = default;
         Login.Set(null);
     }

@@ -122,7 +122,11 @@ internal static class ConnectionCommands
                 "ERR",
                 $"the cluster port has one bucket, '{request.Bucket}'; nothing was changed. Use the Redis port for others.");
         if (!listener.Spaces.Bucket(name).TryGet(out _, out var problem)) return RespArguments.Error(problem);
-        (request.Session.Bucket, request.Session.Database, request.Session.HasSelected) = (name, 0, true);
+        var session = request.Session;
+        session.Bucket = name;
+        session.Database = 0;
+        session.HasSelected = true;
+        session.LacksBucket = false;
         return RespReply.Ok;
     }
 }

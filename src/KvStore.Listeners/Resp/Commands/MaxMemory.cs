@@ -71,8 +71,8 @@ internal static class MaxMemory
             ? Problem.Wrong(
                 $"CONFIG SET failed - a size limit can delete or refuse the keys of bucket '{request.Bucket}'; nothing was "
                 + "changed. Use kv bucket change, or set kv-store.listeners.resp.config-set-maxmemory = on")
-        : request.Session.HasSelected == false
-            ? Problem.Wrong("this connection has selected a database that does not exist; nothing was changed, SELECT another")
+        : request.Session.HasSelected == false || request.Session.LacksBucket
+            ? Problem.Wrong("this connection has failed to select a database or bucket; nothing was changed, select another")
         : null;
 
     private static RespReply.Error? ErrorOf(Problem? problem) => problem is null ? null : new(problem.Code, problem.Text);

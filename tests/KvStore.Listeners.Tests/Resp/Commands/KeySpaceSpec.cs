@@ -41,6 +41,20 @@ public sealed class KeySpaceSpec : IClassFixture<RespNode>, IDisposable
         Assert.Equal("$1 1", Last($"KV.USE {RespNode.Strong}; SELECT 4; SELECT 0; GET kept"));
     }
 
+    [Theory]
+    [InlineData("KV.USE mistyped")]
+    [InlineData("KV.USE two words")]
+    public void No_command_uses_the_previous_bucket_after_KV_USE_has_failed(string use)
+    {
+        Ask("SET k kept");
+
+        var replies = Ask($"{use}; FLUSHDB; SET k lost; GET k; DBSIZE; EVAL return 0; DEL k; PING");
+
+        Assert.All(replies[1..^1], reply => Assert.StartsWith("-ERR the last KV.USE", reply, StringComparison.Ordinal));
+        Assert.Equal("+PONG", replies[^1]);
+        Assert.Equal("$4 kept", Last("KV.USE default; GET k"));
+    }
+
     [Fact]
     public void A_transaction_or_script_stays_in_its_database()
     {
