@@ -50,6 +50,20 @@ public sealed class RotationSpec(ITestOutputHelper output) : IAsyncLifetime
     }
 
     [Fact]
+    public async Task The_certificate_of_a_node_is_not_revoked_while_the_majority_needs_it()
+    {
+        await _cluster.Kill(3);
+
+        var refused = await _cluster.Kv("cert", "revoke", _cluster.Certificate("node2.pem"));
+
+        Assert.Equal(1, refused.ExitCode);
+        Assert.Contains("would have no majority", refused.Errors, StringComparison.Ordinal);
+        using var connection = await Connect(2);
+        Assert.Equal("OK", (await connection.Ask("AUTH", "shop", First)).Text);
+        Assert.Equal("OK", (await connection.Ask("SET", "shop:key", "value")).Text);
+    }
+
+    [Fact]
     public async Task A_dropped_account_is_out_at_every_node_also_at_one_that_was_down()
     {
         using var open = await Connect(2);

@@ -8,6 +8,9 @@ namespace KvStore.Transport.Tls;
 internal sealed record PeerCredentials(PeerKind Kind, X509Certificate2? Certificate = null)
 {
     public static readonly PeerCredentials Unverified = new(PeerKind.Unverified);
+
+    /// <summary>The certificate with its issuers; null if it presented none.</summary>
+    public PresentedChain? Chain { get; init; }
 }
 
 /// <summary>What a peer is trusted as.</summary>

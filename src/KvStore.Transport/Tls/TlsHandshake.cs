@@ -111,13 +111,6 @@ internal sealed class TlsHandshake : IDisposable
         }, token));
     }
 
-    /// <summary>Returns the certificates that other nodes depend on too: the issuers, and its own if it is shared.</summary>
-    public IReadOnlyList<X509Certificate2> SharedCertificates()
-    {
-        var keys = Keys;
-        return keys.Own is { } own && Trusted.IsUsedByNode(own) ? [own, .. keys.OwnIssuers()] : keys.OwnIssuers();
-    }
-
     public void Dispose()
     {
         Watch.Dispose();
@@ -164,7 +157,7 @@ internal sealed class TlsHandshake : IDisposable
         try
         {
             await handshake.ConfigureAwait(false);
-            tls.Peer = new PeerCredentials(trust.Kind, trust.Presented?.Leaf);
+            tls.Peer = new PeerCredentials(trust.Kind, trust.Presented?.Leaf) { Chain = trust.Presented };
             if (trust.Presented is { } peer)
                 tls.Register = (close, drain) => Trusted.Add(peer, trust.Kind, version, close, drain);
             return tls;

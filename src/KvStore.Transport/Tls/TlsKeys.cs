@@ -66,8 +66,9 @@ internal sealed class TlsKeys
     /// <summary>Returns whether an application may connect to a peer. Only its CA file tells it the nodes' issuer.</summary>
     public bool IsNodeForApplications(PresentedChain peer) => ListsNodeUses(peer) && _listedIssuers.AreAbove(peer, NodeUses);
 
-    /// <summary>Returns the issuers of the certificate, from the nearest to the root.</summary>
-    public IReadOnlyList<X509Certificate2> OwnIssuers() => OwnChain?.IssuersUnder(Authorities) ?? [];
+    /// <summary>Returns the certificate and its issuers as another node finds them; null without a certificate.</summary>
+    public PresentedChain? CompleteChain() =>
+        OwnChain is { } own ? own with { Issuers = [.. own.IssuersUnder(Authorities)] } : null;
 
     public bool IsClient(PresentedChain peer) => _clientIssuers.AreAbove(peer, PresentedChain.ClientUse);
 

@@ -27,10 +27,6 @@ internal sealed class TrustedConnections(
 
     public bool IsRevoked(PresentedChain peer) => peer.Any(_isRevoked);
 
-    /// <summary>Whether a connected node has presented this certificate.</summary>
-    public bool IsUsedByNode(X509Certificate2 certificate) =>
-        _open.Keys.Any(entry => entry.Kind == PeerKind.Node && entry.Peer.Leaf.Thumbprint == certificate.Thumbprint);
-
     /// <summary>Registers a connection until the result is disposed.</summary>
     public IDisposable Add(PresentedChain peer, PeerKind kind, int version, Action close, Func<Task>? drain = null)
     {

@@ -20,7 +20,7 @@ public sealed class RevokedIssuerSpec : IAsyncLifetime
         var refused = await admin.Send(Revocation("nodes"));
 
         Assert.Equal(409, refused.Status);
-        Assert.Contains("CN=nodes", refused.Body, StringComparison.Ordinal);
+        Assert.Contains("no majority", refused.Body, StringComparison.Ordinal);
         Assert.Empty(_node.Node.Ring.Accounts.Revoked);
         Assert.Equal(200, await admin.Status(Revocation("applications")));
     }

@@ -1,3 +1,4 @@
+using System.Security.Cryptography.X509Certificates;
 using KvStore.Core.Accounts;
 using KvStore.Listeners.Security;
 using KvStore.Node;
@@ -80,13 +81,15 @@ internal static class AccountResponses
             AccountChange.Restore restore => restore.Backup.Revoked,
             _ => [],
         };
-        if (revoked.Count == 0 || node.Tls is not { } tls) return null;
-        var needed = tls.SharedCertificates()
-            .FirstOrDefault(one => revoked.Any(other => other.Id.Matches(CertificateId.Of(one))));
-        return needed is null
-            ? null
-            : $"The nodes need the certificate {needed.Subject} to reach each other, so revoking it would stop the cluster. "
-                + "Nothing was changed. First give every node a certificate that does not depend on it.";
+        if (revoked.Count == 0) return null;
+        var members = node.Ring.Members.Select(member => member.Id).ToList();
+        var cutOff = members.FindAll(member => node.ChainOf(member)?.Any(IsRevoked) == true);
+        var remaining = members.Except(cutOff).Count(node.IsReachable);
+        if (cutOff.Count == 0 || 2 * remaining > members.Count) return null;
+        return $"The revocation would cut off node {string.Join(", ", cutOff.Select(member => member.Short()))}, and the cluster "
+            + "would have no majority. Nothing was changed. First renew the certificates of those nodes, and start all others.";
+
+        bool IsRevoked(X509Certificate2 certificate) => revoked.Any(one => one.Id.Matches(CertificateId.Of(certificate)));
     }
 
     public static IResult Refused(int status, string message) =>

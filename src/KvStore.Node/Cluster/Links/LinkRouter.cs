@@ -136,12 +136,12 @@ internal sealed class LinkRouter
         switch (connectionEvent)
         {
             case ConnectionEvent.Connected connected:
-                _connections.Add(connected.DirectConnection);
+                Add(connected.DirectConnection);
                 _routes.OnConnected(connected.DirectConnection);
                 SendHello(connected.DirectConnection);
                 return false;
             case ConnectionEvent.Accepted accepted:
-                _connections.Add(accepted.DirectConnection);
+                Add(accepted.DirectConnection);
                 (_routes.OnAccepted(accepted.DirectConnection) as PeerConnection)?.Cut();
                 return false;
             case ConnectionEvent.Unsupported:
@@ -197,5 +197,11 @@ internal sealed class LinkRouter
     private sealed class RemotingRoute(IActorRef remoteLink, IActorRef localLink) : ILinkRoute
     {
         public void Send(IWireMessage message) => remoteLink.Tell(message, localLink);
+    }
+
+    private void Add(PeerConnection connection)
+    {
+        _connections.Add(connection);
+        _peer.Chain = connection.Chain;
     }
 }

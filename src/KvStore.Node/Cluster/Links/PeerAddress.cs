@@ -4,6 +4,7 @@ using KvStore.Core.Health;
 using KvStore.Core.Identity;
 using KvStore.Data;
 using KvStore.Node.Health;
+using KvStore.Transport.Tls;
 
 namespace KvStore.Node.Links;
 
@@ -24,6 +25,13 @@ internal sealed class PeerAddress(NodeId node, Address address, CurrentHealth? h
     private long _openedAtTicks;
 
     public NodeId Node => node;
+
+    /// <summary>The certificates with which the peer has last connected; null without TLS, and before its first link.</summary>
+    public PresentedChain? Chain
+    {
+        get => Volatile.Read(ref field);
+        set => Volatile.Write(ref field, value);
+    }
 
     /// <summary>The round trip to the peer if it is in another site; otherwise zero.</summary>
     public TimeSpan RoundTrip => health?.Distances.RoundTripTo(node) ?? default;

@@ -1,3 +1,4 @@
+using KvStore.Transport.Tls;
 using KvStore.Wire;
 
 namespace KvStore.Node.Links;
@@ -9,6 +10,9 @@ namespace KvStore.Node.Links;
 /// </summary>
 internal abstract class PeerConnection : ILinkRoute
 {
+    /// <summary>The certificates that the peer has presented; null without TLS.</summary>
+    public virtual PresentedChain? Chain => null;
+
     public abstract void Send(IWireMessage message);
 
     /// <summary>Flushes pending messages and closes the connection.</summary>

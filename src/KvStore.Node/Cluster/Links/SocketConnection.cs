@@ -2,6 +2,7 @@ using Akka.Actor;
 using Akka.Event;
 using KvStore.Transport.Connections;
 using KvStore.Transport.Loop;
+using KvStore.Transport.Tls;
 using KvStore.Wire;
 
 namespace KvStore.Node.Links;
@@ -21,6 +22,8 @@ internal sealed class SocketConnection : PeerConnection
         (_connection, _link, _log) = (connection, link, log);
         if (shards > 1) _decoder = new FrameDecoder(link, this, (IWorkQueue?)loop ?? ThreadPoolQueue.Instance, shards);
     }
+
+    public override PresentedChain? Chain => _connection.Channel.Peer.Chain;
 
     public override void End() => _connection.End();
 
