@@ -37,6 +37,7 @@ public sealed class LsmStore : IDisposable
     private readonly CommitQueue _commits;
     private readonly BackgroundWork _background;
     private readonly SpaceReclaimer _reclaimer;
+    private readonly DeadRangeReclaimer _deadRanges;
     private readonly TableInstaller _installer;
     private int _disposed;
 
@@ -53,6 +54,7 @@ public sealed class LsmStore : IDisposable
         _commits = new CommitQueue(context, _log, _views, _admission, recovery.LastSequence);
         _background = new BackgroundWork(context, _catalog, _views, _log, _commits, _admission, _space);
         _reclaimer = new SpaceReclaimer(context, _views, _commits, _admission, _background, _space);
+        _deadRanges = new DeadRangeReclaimer(context, _views, _commits, _admission, _background);
         Repair = new StoreRepair(context, _catalog, _views, _commits, _admission, _background);
         _installer = new TableInstaller(context, _catalog, _views, _commits, _background);
         Feed = new LogFeed(context, _catalog, _commits, _installer);
@@ -309,7 +311,10 @@ public sealed class LsmStore : IDisposable
             (byte[]? lower, byte[]? upper) = options.Bounds();
             options.Snapshot?.RequireReadable(lower, upper);
             return new StoreIterator(_context.Counters, view, ViewIterators.Entries(_context, view, options.FillCache),
-                ViewIterators.Ranges(_context, view), sequence, lower, upper);
+                ViewIterators.Ranges(_context, view), sequence, lower, upper)
+            {
+                Reclaimer = _deadRanges,
+            };
         }
         catch
         {

@@ -1,3 +1,4 @@
+using KvStore.Storage.Compactions;
 using KvStore.Storage.Format;
 using KvStore.Storage.Iterators;
 using KvStore.Storage.Memory;
@@ -10,6 +11,9 @@ namespace KvStore.Storage;
 /// </summary>
 public sealed class StoreIterator : IDisposable
 {
+    /// <summary>Dead entries are counted in runs of this length. Fewer between two keys cost little.</summary>
+    private const int DeadRun = 64;
+
     private readonly StoreCounters _counters;
     private readonly ReadView _view;
     private readonly InternalIterator _entries;
@@ -23,6 +27,7 @@ public sealed class StoreIterator : IDisposable
     private int _valueLength;
     private bool _backward;
     private bool _disposed;
+    private DeadRange? _dead;
 
     internal StoreIterator(
         StoreCounters counters,
@@ -51,6 +56,9 @@ public sealed class StoreIterator : IDisposable
 
     /// <summary>The current value, valid until the iterator moves.</summary>
     public ReadOnlySpan<byte> Value => !Valid ? throw NotValid() : _backward ? _value.AsSpan(0, _valueLength) : _entries.Value;
+
+    /// <summary>Is told about the dead entries that the iterator has stepped over.</summary>
+    internal DeadRangeReclaimer? Reclaimer { get; init; }
 
     public void SeekToFirst()
     {
@@ -136,6 +144,8 @@ public sealed class StoreIterator : IDisposable
         _disposed = true;
         Valid = false;
         _entries.Dispose();
+        if (_dead is not null)
+            Reclaimer?.OnScanned(_dead, _view);
         Interlocked.Decrement(ref _counters.OpenIterators);
         _view.Release();
     }
@@ -146,6 +156,7 @@ public sealed class StoreIterator : IDisposable
     /// <param name="skipping">Whether to skip the entries of the remembered key.</param>
     private void FindForward(bool skipping)
     {
+        int steps = 0;
         while (_entries.Valid)
         {
             ReadOnlySpan<byte> internalKey = _entries.Key;
@@ -171,6 +182,9 @@ public sealed class StoreIterator : IDisposable
                 skipping = true;
             }
 
+            // No compaction removes the entries that are newer than a snapshot.
+            if (trailer >> 8 <= _snapshot.Value)
+                CountStep(userKey, ref steps);
             _entries.Next();
         }
 
@@ -183,6 +197,7 @@ public sealed class StoreIterator : IDisposable
     private void FindBackward()
     {
         bool found = false;
+        int steps = 0;
         for (; _entries.Valid; _entries.Prev())
         {
             ReadOnlySpan<byte> userKey = InternalKey.UserKey(_entries.Key);
@@ -194,6 +209,7 @@ public sealed class StoreIterator : IDisposable
             ulong trailer = InternalKey.Trailer(_entries.Key);
             if (trailer >> 8 > _snapshot.Value)
                 continue;
+            CountStep(userKey, ref steps);
             RememberKey(userKey);
             found = !IsDeleted(userKey, trailer);
             if (found)
@@ -201,6 +217,15 @@ public sealed class StoreIterator : IDisposable
         }
 
         Valid = found;
+    }
+
+    private void CountStep(ReadOnlySpan<byte> userKey, ref int steps)
+    {
+        if (++steps < DeadRun)
+            return;
+        _dead ??= new DeadRange(userKey);
+        _dead.Add(userKey, steps);
+        steps = 0;
     }
 
     private bool IsDeleted(ReadOnlySpan<byte> userKey, ulong trailer) =>

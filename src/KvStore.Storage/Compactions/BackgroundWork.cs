@@ -34,6 +34,9 @@ internal sealed class BackgroundWork(
         context.Scheduler, context.Options.CompactionBytesPerSecond, () => context.Closing);
 
     private readonly FullCompactionProgress _full = new();
+
+    /// <summary>The compaction of a <see cref="DeadRange"/>. It runs while no full compaction does.</summary>
+    private readonly FullCompactionProgress _range = new();
     private readonly WriteBurst _burst = new(context.Options);
     private readonly SpaceBudget _budget = new(context, views, space);
     private bool _isHeldBack;
@@ -71,6 +74,9 @@ internal sealed class BackgroundWork(
     /// <summary>Whether the last full compaction ended early. Read under the gate.</summary>
     internal bool IsFullAbandoned =>
         _full.IsAbandoned || (context.Health.Failure is not null && (_full.IsRequested || _full.IsRunning));
+
+    /// <summary>Whether <see cref="BeginRange"/> has unfinished work. Read under the gate.</summary>
+    internal bool IsCompactingRange => _range.IsRunning;
 
     internal IReadOnlyList<CorruptionException> Damage => context.Damage.In(catalog.Current).ConvertAll(found => found.Damage);
 
@@ -131,6 +137,13 @@ internal sealed class BackgroundWork(
     {
         _erasesAfterFull |= erases;
         _full.Request();
+        Schedule();
+    }
+
+    /// <summary>Compacts a range in the background, once the memtables are flushed. REQUIRES: the gate is held.</summary>
+    internal void BeginRange(byte[] first, byte[] last)
+    {
+        _range.Begin(NewFullCompaction() with { Range = (first, last) });
         Schedule();
     }
 
@@ -360,7 +373,7 @@ internal sealed class BackgroundWork(
             due = _budget.IsPaused ? null : SmallCompactions.Pick(catalog.Current, context.Options, avoid, _budget.ForMerge);
         }
 
-        return due ?? PickFullStep();
+        return due ?? PickFullStep() ?? PickRangeStep();
     }
 
     /// <summary>Returns the most urgent compaction, whatever its size.</summary>
@@ -440,6 +453,17 @@ internal sealed class BackgroundWork(
         }
 
         return step;
+    }
+
+    private Compaction? PickRangeStep()
+    {
+        if (!_range.IsRunning || !IsIdle)
+            return null;
+
+        // It only saves time, so it gives way to damage and to a lack of space.
+        if (Quarantined.Count > 0 || IsShortOfSpace)
+            _range.Abandon();
+        return _range.NextStep(catalog.Current, _budget);
     }
 
     /// <summary>Recycled log segments still hold old records, and the manifest holds the bounds of deleted tables.</summary>
@@ -545,9 +569,15 @@ internal sealed class BackgroundWork(
         {
             End(compaction);
             if (!done)
+            {
                 _full.OnFailed(compaction);
+                _range.OnFailed(compaction);
+            }
             else if (compaction.Kind == CompactionKind.Merge)
+            {
                 _budget.OnMerged();
+            }
+
             views.Publish();
             context.Scheduler.Wake(context.Gate);
             Schedule();
