@@ -105,6 +105,17 @@ internal sealed class KeyListing(KeySpaces spaces, Key? pattern = null)
         return problem is null ? count : problem;
     }
 
+    /// <summary>
+    /// Returns the partitions that may have keys. Counting is cheap, whereas a scan of an empty partition still reads the keys
+    /// that were deleted or have expired, until they are removed.
+    /// </summary>
+    public async Task<IReadOnlySet<PartitionId>> Occupied(
+        BucketName bucket, CancellationToken cancelled, IReadOnlySet<PartitionId>? among = null)
+    {
+        var counted = await spaces.Counting.Agreed(bucket, cancelled, among);
+        return new SortedSet<PartitionId>((among ?? spaces.Ring.Partitions).Except(counted.Empty));
+    }
+
     /// <summary>Returns some keys of a random partition. The result is empty only if there are no keys at all.</summary>
     public async Task<Outcome<IReadOnlyList<Key>>> Some(
         BucketName bucket, CancellationToken cancelled, IReadOnlySet<PartitionId>? among = null)
@@ -116,7 +127,11 @@ internal sealed class KeyListing(KeySpaces spaces, Key? pattern = null)
         // Try one partition first. That is enough in a large bucket, where pages are most expensive.
         var problem = await Walk(bucket, partitions.Take(1), keys => (found = keys).Count == 0, cancelled);
         if (problem is null && found.Count == 0)
-            problem = await Walk(bucket, partitions.Skip(1), keys => (found = keys).Count == 0, cancelled);
+        {
+            var occupied = await Occupied(bucket, cancelled, among);
+            var others = partitions.Skip(1).Where(occupied.Contains);
+            problem = await Walk(bucket, others, keys => (found = keys).Count == 0, cancelled);
+        }
         if (problem is not null) return problem;
         if (found.Count == 0 || !spaces.Bucket(bucket).TryGet(out var rules, out _)) return new(found);
         // That was a first page. Add one from a random position in the partition, or in the slot in case all keys share a tag.

@@ -18,5 +18,9 @@ internal abstract record CountEffect
     /// <param name="Open">The partitions whose primaries disagree, or of which too few replied.</param>
     /// <param name="HasQuorums">Whether R primaries of every partition replied. Only then is a key that none of them has also
     /// invisible to reads.</param>
-    public sealed record Reply(KeyTotals Sum, ImmutableArray<PartitionId> Open, bool HasQuorums) : CountEffect;
+    public sealed record Reply(KeyTotals Sum, ImmutableArray<PartitionId> Open, bool HasQuorums) : CountEffect
+    {
+        /// <summary>The partitions that were counted, and have no key.</summary>
+        public ImmutableArray<PartitionId> Empty { get; init; } = [];
+    }
 }

@@ -28,6 +28,7 @@ internal sealed class CountOperation(
         (among ?? ring().Partitions).Select(partition => (partition, 1)));
     private readonly Dictionary<long, PartitionCountPoll> _polls = [];
     private readonly List<PartitionId> _open = [];
+    private readonly List<PartitionId> _empty = [];
     private KeyTotals _sum;
     private long _lastPoll;
     private bool _hasProgressed;
@@ -96,7 +97,8 @@ internal sealed class CountOperation(
         if (_polls.Count > 0 || _replied)
             return;
         _replied = true;
-        effects.Add(new CountEffect.Reply(_sum, [.. _open], HasQuorums: _open.Count == 0 && !_lacksQuorum));
+        var hasQuorums = _open.Count == 0 && !_lacksQuorum;
+        effects.Add(new CountEffect.Reply(_sum, [.. _open], hasQuorums) { Empty = [.. _empty] });
     }
 
     private void Decide(long number)
@@ -107,11 +109,19 @@ internal sealed class CountOperation(
             return;
         _polls.Remove(number);
         if (TotalsOf(poll) is { } tally)
-            (_sum, _lacksQuorum) = (_sum.Plus(tally), _lacksQuorum || !poll.HasQuorum);
+            Add(poll, tally);
         else if (poll.Attempt < MaxAttempts)
             _toPoll.Enqueue((poll.Partition, poll.Attempt + 1));
         else
             _open.Add(poll.Partition);
+    }
+
+    private void Add(PartitionCountPoll poll, KeyTotals tally)
+    {
+        _sum = _sum.Plus(tally);
+        _lacksQuorum |= !poll.HasQuorum;
+        if (tally.Keys == 0)
+            _empty.Add(poll.Partition);
     }
 
     private KeyTotals? TotalsOf(PartitionCountPoll poll)

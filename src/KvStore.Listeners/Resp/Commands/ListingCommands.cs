@@ -62,13 +62,14 @@ internal static class ListingCommands
         var found = new List<RespReply>();
         var (bytes, fits) = (0L, true);
         bool IsTooMuch() => found.Count > MaxKeys || bytes > RespLimits.MaxReplyBytes;
+        var occupied = await listing.Occupied(request.Bucket, request.Cancelled, request.Session.Share());
         var problem = await listing.Preferring(pattern).Each(request.Bucket, keys =>
         {
             var before = found.Count;
             Add(found, Readable(request, keys), pattern);
             for (var i = before; i < found.Count; i++) bytes += found[i].Size;
             return !IsTooMuch() && (fits = request.Memory?.TryHold(bytes) != false);
-        }, request.Cancelled, request.Session.Share());
+        }, request.Cancelled, occupied);
         if (!fits)
         {
             // The listing cannot pause, so it starts again with the memory of the largest reply.

@@ -21,6 +21,7 @@ internal sealed class StrongCount : ReceiveActor
     private readonly IActorRef _client;
     private readonly Queue<PartitionId> _unasked;
     private readonly HashSet<PartitionId> _open;
+    private readonly List<PartitionId> _empty = [];
     private KeyTotals _sum;
     private RowCounts _rows;
     private DatabaseSet _vacant = DatabaseSet.All;
@@ -52,6 +53,7 @@ internal sealed class StrongCount : ReceiveActor
         {
             Vacant = _open.Count == 0 ? _vacant : default,
             Rows = _rows,
+            Empty = [.. _empty],
         });
     }
 
@@ -62,6 +64,7 @@ internal sealed class StrongCount : ReceiveActor
         {
             var (totals, vacant, rows) = CountStrongKeys.ReadReply(bytes);
             (_sum, _vacant, _rows) = (_sum.Plus(totals), _vacant.Intersect(vacant), _rows.Plus(rows));
+            if (totals.Keys == 0) _empty.Add(new PartitionId((int)reply.Tag));
         }
         AskMore();
     }

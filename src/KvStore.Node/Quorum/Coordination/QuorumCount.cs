@@ -85,7 +85,11 @@ internal sealed class QuorumCount : ReceiveActor, IWithTimers
                 _context.ReplicasOf(ask.Node).Tell(countRequest, new TaggedRef(Self, ask.Poll));
                 break;
             case CountEffect.Reply reply:
-                _answer = new KeysCounted(reply.Sum, reply.Open) { Vacant = reply.HasQuorums ? _vacant : default };
+                _answer = new KeysCounted(reply.Sum, reply.Open)
+                {
+                    Vacant = reply.HasQuorums ? _vacant : default,
+                    Empty = reply.Empty,
+                };
                 Context.Stop(Self);
                 break;
             default:

@@ -27,6 +27,9 @@ internal sealed record KeysCounted(KeyTotals Sum, ImmutableArray<PartitionId> Op
     /// </summary>
     public DatabaseSet Vacant { get; init; }
 
+    /// <summary>The partitions that were counted, and have no key.</summary>
+    public ImmutableArray<PartitionId> Empty { get; init; } = [];
+
     /// <summary>The items, events and snapshots, which only a strong bucket has.</summary>
     public RowCounts Rows { get; init; }
 
