@@ -68,7 +68,7 @@ internal sealed record Sort(ReadOnlyMemory<byte> Key)
             .Limit(Limit.Offset, Limit.Count, IsDescending);
         var elements = KeepsOrder
             ? source.Walk(ranks, IsDescending).Select(ElementOf)
-            : Sorted(source.All().Select(ElementOf), ranks, drafts);
+            : Sorted(source.All().Select(ElementOf), source.Count, ranks, drafts);
         var values = Gets.IsEmpty
             ? elements.Select(element => (ReadOnlyMemory<byte>?)element)
             : elements.SelectMany(element => Gets.Select(pattern => pattern.Lookup(element, Key, Target, drafts)));
@@ -81,13 +81,17 @@ internal sealed record Sort(ReadOnlyMemory<byte> Key)
     }
 
     private IEnumerable<ReadOnlyMemory<byte>> Sorted(
-        IEnumerable<ReadOnlyMemory<byte>> elements, RankRange ranks, ObjectDrafts drafts)
+        IEnumerable<ReadOnlyMemory<byte>> elements, long count, RankRange ranks, ObjectDrafts drafts)
     {
         var weighted = elements.Select(element => new Member(element, WeightOf(element, drafts)));
-        var wanted = MemberBuffer.Sorted(weighted, IsByBytes ? ByWeight : MemberBuffer.ByScore, drafts.Work)
-            .GetRange((int)ranks.Start, (int)ranks.Count);
-        if (IsDescending) wanted.Reverse();
-        return wanted.Select(member => member.Name);
+        Comparison<Member> ascending = IsByBytes ? ByWeight : MemberBuffer.ByScore;
+        var order = IsDescending ? (a, b) => ascending(b, a) : ascending;
+        var offset = IsDescending ? count - ranks.End : ranks.Start;
+        var needed = offset + ranks.Count;
+        var first = needed < count
+            ? MemberBuffer.First(needed, weighted, order, drafts.Work)
+            : MemberBuffer.Sorted(weighted, order, drafts.Work);
+        return first.Skip((int)offset).Select(member => member.Name);
     }
 
     /// <summary>Returns an encoded score, or with ALPHA bytes that sort a missing value before all others.</summary>

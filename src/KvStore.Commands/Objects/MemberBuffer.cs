@@ -27,8 +27,8 @@ internal static class MemberBuffer
         var (all, bytes) = (new List<Member>(), 0L);
         foreach (var member in members)
         {
-            if ((bytes += Cell.Overhead + member.Name.Length + member.Value.Length) > CommandLimits.MaxAtomicBytes)
-                throw new RefusedException(TooMany);
+            bytes += SizeOf(member);
+            if (bytes > CommandLimits.MaxAtomicBytes) throw new RefusedException(TooMany);
             work.Hold(MemberBytes);
             work.Spend(WorkBudget.Search);
             all.Add(member);
@@ -37,7 +37,29 @@ internal static class MemberBuffer
         return all;
     }
 
+    /// <summary>Returns the first members in an order. It holds only that many, however long the input is.</summary>
+    public static List<Member> First(long count, IEnumerable<Member> members, Comparison<Member> order, WorkBudget work)
+    {
+        var lastOnTop = new PriorityQueue<Member, Member>(Comparer<Member>.Create((a, b) => order(b, a)));
+        var bytes = 0L;
+        foreach (var member in members)
+        {
+            work.Spend(WorkBudget.Pass);
+            bytes += SizeOf(member);
+            if (lastOnTop.Count < count)
+            {
+                work.Hold(2 * MemberBytes);
+                lastOnTop.Enqueue(member, member);
+            }
+            else bytes -= SizeOf(lastOnTop.EnqueueDequeue(member, member));
+            if (bytes > CommandLimits.MaxAtomicBytes) throw new RefusedException(TooMany);
+        }
+        return Sorted(lastOnTop.UnorderedItems.Select(static item => item.Element), order, work);
+    }
+
     public static int ByName(Member a, Member b) => a.Name.Span.SequenceCompareTo(b.Name.Span);
 
     public static int ByScore(Member a, Member b) => a.Score.CompareTo(b.Score) is not 0 and var order ? order : ByName(a, b);
+
+    private static long SizeOf(Member member) => Cell.Overhead + member.Name.Length + member.Value.Length;
 }

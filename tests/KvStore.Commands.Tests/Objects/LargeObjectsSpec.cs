@@ -1,3 +1,4 @@
+using System.Text;
 using KvStore.Commands.Objects;
 using KvStore.Core.Causality;
 using KvStore.Core.Cells;
@@ -62,6 +63,24 @@ public sealed class LargeObjectsSpec
         };
         Assert.IsNotType<Reply.Error>(keys.Run(TestKeys.Read(["LTRIM", "k", "0", "4499"]), TestKeys.At(now: 0)));
         Assert.Equal(4500, keys["k"].Members!.Count);
+    }
+
+    [Theory]
+    [InlineData("ASC", "2 3")]
+    [InlineData("DESC", "9997 9996")]
+    public void A_sort_with_a_limit_is_not_bounded_by_the_size_of_its_input(string direction, string expected)
+    {
+        Cell[] cells = [.. Enumerable.Range(0, 10_000).Select(i => new Cell(
+            ListPosition.Of(i, 0), TestKeys.Bytes($"{i * 7919 % 10_000}".PadLeft(2000, '0')), CellWrite.None))];
+        var keys = new TestKeys
+        {
+            ["k"] = KeyValue.Of(Members.Of(ObjectType.List, CellMap.Of(type => type == ObjectType.List ? cells : []))),
+        };
+
+        var reply = keys.Run(TestKeys.Read(["SORT", "k", "ALPHA", direction, "LIMIT", "2", "2"]), TestKeys.At(now: 0));
+
+        var elements = Assert.IsType<Reply.List>(reply).Items.Cast<Reply.Bytes>();
+        Assert.Equal(expected, string.Join(' ', elements.Select(one => Encoding.ASCII.GetString(one.Value.Span).TrimStart('0'))));
     }
 
     [Fact]
