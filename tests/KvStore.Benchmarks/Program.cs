@@ -29,6 +29,9 @@ internal static class Program
             "rate, latency and cost of requests beside the last release, Redis, Valkey, Kvrocks, MongoDB, Garnet and others",
             Requests.RequestsBenchmark.Run),
         new(
+            "sweep", "the processor time of every kind of operation at two sizes, beside Valkey, worst gap first",
+            Sweep.SweepBenchmark.Run),
+        new(
             "cost", "instructions, allocated bytes and messages of an operation, by stage and by function",
             Cost.CostBenchmark.Run),
         new(
@@ -65,6 +68,8 @@ internal static class Program
             return Faults.FaultsBenchmark.RunChild(arguments[1], arguments[2..]);
         if (arguments is [Requests.RequestsBenchmark.ChildCommand, _, ..])
             return Requests.RequestsBenchmark.RunChild(arguments[1], arguments[2..]);
+        if (arguments is [Sweep.SweepBenchmark.ChildCommand, _, ..])
+            return Sweep.SweepBenchmark.RunChild(arguments[1], arguments[2..]);
         if (arguments is [Cost.CostBenchmark.ChildCommand, _, ..])
             return Cost.CostBenchmark.RunChild(arguments[1], arguments[2..]);
         if (arguments is [Capacity.CapacityBenchmark.ChildCommand, _, ..])
