@@ -1,5 +1,6 @@
 using KvStore.Core.Cells;
 using KvStore.Core.Identity;
+using KvStore.Core.RollingUpgrade;
 using KvStore.Storage;
 
 namespace KvStore.Data;
@@ -14,6 +15,11 @@ internal sealed class StoredPages(LsmStore store, NodeId holder, PartitionId par
 
     /// <summary>Called before a read that needs the disk.</summary>
     public Action? BeforeDiskRead { get; init; }
+
+    /// <summary>Returns the cluster version. Only a store whose pages are changed needs it.</summary>
+    public Func<int>? Level { get; init; }
+
+    public bool HasRanges => Level is { } level && Version7.RemovesRanges(level());
 
     public byte[]? Read(BucketKey key, long page)
     {

@@ -1,4 +1,5 @@
 using KvStore.Commands.Codecs;
+using KvStore.Core.Cells;
 using KvStore.Core.Objects;
 
 namespace KvStore.Commands.Objects;
@@ -10,11 +11,11 @@ namespace KvStore.Commands.Objects;
 /// </summary>
 internal sealed class ObjectDraft
 {
-    /// <summary>
-    /// Up to this many members are always removed individually. A larger removal may instead rebuild the collection from the
-    /// remaining members.
-    /// </summary>
-    private const int FewRemoved = 4096;
+    /// <summary>A larger removal may instead rebuild the collection from the remaining members.</summary>
+    private const int RebuildsFrom = 4096;
+
+    /// <summary>About this many members share a page, which is the unit of work when a range is removed.</summary>
+    private const int MembersPerPage = 16;
 
     /// <summary>
     /// A change also removes this many expired fields, and two for each field that it writes. They are therefore removed faster
@@ -119,8 +120,39 @@ internal sealed class ObjectDraft
     private void Divide(RankRange[] gone, RankRange[] kept)
     {
         var count = gone.Sum(ranks => ranks.Count);
-        if (count > FewRemoved && count > Count / 2 && TryRebuild(kept) is { } rest) _members = rest;
-        else foreach (var member in Array.ConvertAll(gone, ranks => Walk(ranks)).SelectMany(walk => walk)) Remove(member.Name);
+        var removalCost = _members.HasRanges ? count / MembersPerPage : count;
+        if (count > RebuildsFrom && removalCost > Count - count && TryRebuild(kept) is { } rest)
+        {
+            _members = rest;
+            return;
+        }
+
+        // From the last range to the first, so that the remaining ranks stay valid.
+        for (var i = gone.Length - 1; i >= 0; i--) RemoveAll(gone[i]);
+    }
+
+    private void RemoveAll(RankRange ranks)
+    {
+        if (ranks.Count <= CellChange.FewRemoved)
+        {
+            foreach (var member in Walk(ranks)) Remove(member.Name);
+        }
+        else if (_members.HasRanges)
+        {
+            var range = new NameRange(MemberAt(ranks.Start).Name, MemberAt(ranks.End - 1).Name);
+            Work.Spend(WorkBudget.Pass * (ranks.Count / MembersPerPage));
+            SetMembers(_members.Without(range), range.First.Length + range.Last.Length);
+        }
+        else
+        {
+            List<ReadOnlyMemory<byte>> names = [];
+            foreach (var member in Walk(ranks))
+            {
+                Work.OnMemberWritten(member.Name.Length);
+                names.Add(member.Name);
+            }
+            _members = _members.WithoutAll(names);
+        }
     }
 
     /// <summary>Rebuilds the object from the kept ranges. Returns null if they are too large for one atomic write.</summary>

@@ -43,6 +43,8 @@ internal sealed class TestReplica : IPageStore
 
     public NodeId Holder { get; }
 
+    public bool HasRanges => _all.HasRanges;
+
     public Replica Replica { get; }
 
     /// <summary>The effects of the last step.</summary>
@@ -209,6 +211,10 @@ internal sealed class TestReplica : IPageStore
     {
         foreach (var page in batch.DeletesFrom is { } first ? Pages.Keys.Where(page => page >= first).ToList() : [])
             Pages.Remove(page);
+        foreach (var (from, end) in batch.DeletedRanges)
+        {
+            for (var page = from; page < end; page++) Assert.True(Pages.Remove(page));
+        }
         foreach (var (page, bytes) in batch.Pages)
         {
             if (bytes is null) Pages.Remove(page);

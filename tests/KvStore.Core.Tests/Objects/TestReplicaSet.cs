@@ -25,6 +25,9 @@ internal sealed class TestReplicaSet
 
     public long Wall { get; set; } = 1_000_000;
 
+    /// <summary>False for cluster version 6.</summary>
+    public bool HasRanges { get; set; } = true;
+
     public TestReplica[] All { get; }
 
     public TestReplica Fallback { get; }

@@ -1,4 +1,5 @@
 using KvStore.Core.Binary;
+using KvStore.Core.Cells;
 using KvStore.Core.Identity;
 using KvStore.Core.Objects;
 using KvStore.Core.Rows;
@@ -15,6 +16,12 @@ namespace KvStore.Core.Strong;
 internal sealed record ReservedValue(
     Key Key, StrongValue Value, ObjectType Type, bool IsDelta, List<Member> Written, List<ReadOnlyMemory<byte>> Removed)
 {
+    /// <summary>The form of a delta with <see cref="Cuts"/>. A whole value is 0, and any other delta 1.</summary>
+    private const int DeltaWithCuts = 2;
+
+    /// <summary>The ranges to remove before any member is written.</summary>
+    public List<NameRange> Cuts { get; } = [];
+
     /// <summary>A large object must derive from the key's own: see <see cref="StrongKey.Detached"/>.</summary>
     public static ReservedValue Of(Key key, StrongValue value)
     {
@@ -23,6 +30,7 @@ internal sealed record ReservedValue(
         var result = new ReservedValue(key, value with { Members = null }, value.Type, isDelta, [], []);
         if (value.Members is not { } members) return result;
         if (!isDelta) return result with { Written = [.. members.From(0)] };
+        result.Cuts.AddRange(members.Cuts);
         foreach (var name in new SortedSet<byte[]>(members.Touched.Select(touched => touched.ToArray()), KeyOrder.Instance))
         {
             if (members.Find(name) is { } member) result.Written.Add(member);
@@ -38,7 +46,9 @@ internal sealed record ReservedValue(
         {
             RestoreMark = new RequestId(fields.Number(), fields.Number()),
         };
-        var result = new ReservedValue(key, value, (ObjectType)fields.Count((int)ObjectTypes.Last), fields.Flag(), [], []);
+        var type = (ObjectType)fields.Count((int)ObjectTypes.Last);
+        var form = fields.Count(DeltaWithCuts);
+        var result = new ReservedValue(key, value, type, IsDelta: form > 0, [], []);
         for (var left = fields.Items(); left > 0; left--)
         {
             var member = new Member(fields.Bytes(), fields.Bytes()) { ExpiresAt = fields.Time() };
@@ -47,6 +57,9 @@ internal sealed record ReservedValue(
             result.Written.Add(member);
         }
         for (var left = fields.Items(); left > 0; left--) result.Removed.Add(fields.Bytes());
+        if (form != DeltaWithCuts) return result;
+        fields.Require(type.HasRanges());
+        for (var left = fields.Items(); left > 0; left--) result.Cuts.Add(new NameRange(fields.Bytes(), fields.Bytes()));
         return result;
     }
 
@@ -57,6 +70,7 @@ internal sealed record ReservedValue(
         if (!IsDelta) return Value with { Members = Members.OfSorted(Type, Written) };
         // Only a rewind can have lost the object.
         var members = stored.Type == Type ? stored.Members! : Members.Empty(Type);
+        foreach (var range in Cuts) members = members.Without(range);
         foreach (var member in Written) members = members.With(member);
         foreach (var name in Removed) members = members.Without(name);
         return members.Count > 0 ? Value with { Members = members } : new StrongValue(Value.Version, Exists: false);
@@ -72,7 +86,8 @@ internal sealed record ReservedValue(
         fields.Number(Value.RestoreMark.Session);
         fields.Number(Value.RestoreMark.Sequence);
         fields.Count((int)Type);
-        fields.Flag(IsDelta);
+        if (Cuts.Count > 0) fields.Count(DeltaWithCuts);
+        else fields.Flag(IsDelta);
         fields.Count(Written.Count);
         foreach (var member in Written)
         {
@@ -82,5 +97,12 @@ internal sealed record ReservedValue(
         }
         fields.Count(Removed.Count);
         foreach (var name in Removed) fields.Bytes(name.Span);
+        if (Cuts.Count == 0) return;
+        fields.Count(Cuts.Count);
+        foreach (var (first, last) in Cuts)
+        {
+            fields.Bytes(first.Span);
+            fields.Bytes(last.Span);
+        }
     }
 }

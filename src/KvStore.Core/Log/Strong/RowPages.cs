@@ -14,6 +14,8 @@ internal sealed class RowPages(IRowReader rows, BucketRows bucket) : IPageStore
 
     public NodeId Holder => NodeId.None;
 
+    public bool HasRanges { get; init; }
+
     public byte[]? Read(BucketKey key, long page)
     {
         try

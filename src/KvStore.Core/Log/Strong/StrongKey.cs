@@ -65,10 +65,11 @@ internal sealed class StrongKey
     {
         var bytes = (3L * _row.Length) + _record.Length - _stored.Bytes.Length + value.Bytes.Length;
         if (value.Members is null && LargeCells is null) return bytes;
-        var pages = new PageBatch();
+        var pages = new PageBatch { HasRanges = _pages.HasRanges };
         var cells = pages.ToStoredForm(
             LargeCells ?? CellMap.None, value.Members?.Cells ?? CellMap.None, options.SmallObjectBytes, NodeId.None);
         foreach (var (_, page) in pages.Pages) bytes += _row.Length + (page?.Length ?? 0);
+        bytes += 2L * _row.Length * pages.DeletedRanges.Count;
         return bytes + (cells.IsLarge ? 0 : cells.Bytes);
     }
 
@@ -118,11 +119,13 @@ internal sealed class StrongKey
 
     private Members? WritePages(BatchContext batch)
     {
-        var pages = new PageBatch();
+        var pages = new PageBatch { HasRanges = _pages.HasRanges };
         var cells = pages.ToStoredForm(
             LargeCells ?? CellMap.None, Value.Members?.Cells ?? CellMap.None, batch.Options.SmallObjectBytes, NodeId.None);
         _pages.ThrowIfFailed();
         if (pages.DeletesFrom is not null) batch.Rows.Delete(_bucket.Pages(Name));
+        foreach (var (first, end) in pages.DeletedRanges)
+            batch.Rows.Delete(new RowRange(_bucket.Page(Name, first), _bucket.Page(Name, end)));
         foreach (var (page, bytes) in pages.Pages)
         {
             if (bytes is null) batch.Rows.Delete(_bucket.Page(Name, page));

@@ -1,6 +1,7 @@
 using KvStore.Core.Counting;
 using KvStore.Core.Identity;
 using KvStore.Core.PartitionLogs;
+using KvStore.Core.RollingUpgrade;
 using KvStore.Core.Rows;
 
 namespace KvStore.Core.Strong;
@@ -76,7 +77,7 @@ internal sealed class StrongBucketKeys(BucketRows rows, BatchContext batch)
 
     public BucketRows Rows => rows;
 
-    public RowPages Pages { get; } = new(batch.Rows, rows);
+    public RowPages Pages { get; } = new(batch.Rows, rows) { HasRanges = Version7.RemovesRanges(batch.Ring.Level) };
 
     public ulong RestoreFloor => _restoreFloor ??=
         batch.Rows.TryGet(rows.RestoreFloor, out var stored) ? RowKeys.ReadNumber(stored.ToArray(), 0) : 0;

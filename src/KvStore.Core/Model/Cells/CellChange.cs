@@ -12,12 +12,39 @@ namespace KvStore.Core.Cells;
 internal sealed record CellChange(
     VersionVector BaseContext, CellMap Written, IReadOnlyList<(ObjectType Type, ReadOnlyMemory<byte> Name)> Removed)
 {
-    public long Bytes => Written.Bytes + Removed.Sum(static cell => (long)cell.Name.Length + Cell.Overhead);
+    /// <summary>Up to this many names are removed one by one, and more in one pass.</summary>
+    public const int FewRemoved = 8;
+
+    /// <summary>The ranges in which all cells were removed. Later commands of the batch may have written some again.</summary>
+    public IReadOnlyList<(ObjectType Type, NameRange Range)> Cuts { get; init; } = [];
+
+    public long Bytes => Written.Bytes + Removed.Sum(static cell => (long)cell.Name.Length + Cell.Overhead)
+        + Cuts.Sum(static cut => (long)cut.Range.First.Length + cut.Range.Last.Length + Cell.Overhead);
 
     /// <summary>Merges only the listed cells. A merge of the full states would also leave all others unchanged.</summary>
     internal CellMap ApplyTo(CellMap held, KnownWrites ourKnownWrites, KnownWrites theirKnownWrites)
     {
-        foreach (var (type, name) in Removed) Merge(type, name.Span, null);
+        // A replica that has concurrent writes must look at each cell, because those survive the removal.
+        var hasConcurrentWrites = !BaseContext.Covers(ourKnownWrites.Clock);
+        foreach (var (type, range) in Cuts)
+        {
+            held = hasConcurrentWrites
+                ? RemoveKnown(held, type, [range], ourKnownWrites, theirKnownWrites)
+                : held.Cut(type, range);
+        }
+
+        if (Removed.Count > FewRemoved)
+        {
+            foreach (var names in Removed.Where(static cell => cell.Type != ObjectType.Hash).GroupBy(static cell => cell.Type))
+            {
+                var ranges = NameRange.OfEach(names.Select(static cell => cell.Name));
+                held = RemoveKnown(held, names.Key, ranges, ourKnownWrites, theirKnownWrites);
+            }
+        }
+        foreach (var (type, name) in Removed)
+        {
+            if (Removed.Count <= FewRemoved || type == ObjectType.Hash) Merge(type, name.Span, null);
+        }
         foreach (var type in ObjectTypes.WithCells)
         {
             foreach (var cell in Written.All(type)) Merge(type, cell.Name.Span, cell);
@@ -30,4 +57,13 @@ internal sealed record CellChange(
             held = held.Replace(type, ours, Cell.Merge(ours, ourKnownWrites, theirs, theirKnownWrites));
         }
     }
+
+    private CellMap RemoveKnown(
+        CellMap held, ObjectType type, NameRange[] ranges, KnownWrites ourKnownWrites, KnownWrites theirKnownWrites) =>
+        held.Filter(type, ranges, ours =>
+        {
+            // A cell that was written again is left to that merge. A replica that has the new version would otherwise lose it.
+            var isWritten = Written.Find(type, ours.Name.Span) is not null;
+            return isWritten ? ours : Cell.Merge(ours, ourKnownWrites, theirs: null, theirKnownWrites);
+        });
 }

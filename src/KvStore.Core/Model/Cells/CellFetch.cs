@@ -118,7 +118,7 @@ internal sealed class CellFetch
 
     private FetchStep.Write StagePages()
     {
-        var pages = new PageBatch { BeginsStaging = !HasStagedPages };
+        var pages = new PageBatch { BeginsStaging = !HasStagedPages, HasRanges = _store.HasRanges };
         (_cells, _unwritten, HasStagedPages) =
             (pages.StagePages(_merge.Held.Cells, _cells, _store.Holder).On(_store, Key), 0, true);
         return new FetchStep.Write(pages);

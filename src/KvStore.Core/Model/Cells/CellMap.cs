@@ -157,6 +157,39 @@ internal sealed class CellMap
         return new CellMap(roots, Bytes - (before?.Bytes ?? 0) + (after?.Bytes ?? 0), latest, Layout, Pages);
     }
 
+    /// <summary>Removes a range of a type that has no index. It reads only the pages at the range's ends.</summary>
+    internal CellMap Cut(ObjectType type, NameRange range)
+    {
+        Invariant.Check(type.HasRanges(), "an index needs each removed cell");
+        var roots = RootsAfter(new CellRemoval(TreeOf(type)), type, [range], out var bytes);
+        return new CellMap(roots, bytes, LatestExpiry, Layout, Pages);
+    }
+
+    /// <summary>Replaces the cells of ascending ranges with what remains of them, in one pass. Not for a hash.</summary>
+    internal CellMap Filter(ObjectType type, ReadOnlySpan<NameRange> ranges, Func<Cell, Cell?> survivorOf)
+    {
+        Invariant.Check(type != ObjectType.Hash, "the index of expiries is changed field by field");
+        var hasScores = type == ObjectType.SortedSet && _roots[Scores] is not null;
+        List<(Cell Before, Cell? After)> rescored = [];
+        var roots = RootsAfter(new CellRemoval(TreeOf(type), Survivor), type, ranges, out var bytes);
+        if (rescored.Count > 0)
+        {
+            var oldKeys = NameRange.OfEach(rescored.Select(static one => Scored(one.Before).Name));
+            var scores = new CellRemoval(ByScore).Remove(oldKeys);
+            foreach (var scored in rescored.Select(static one => one.After).OfType<Cell>().Select(Scored))
+                scores = new CellTree(scores, Pages).Set(scored.Name.Span, scored);
+            roots[Scores] = scores;
+        }
+        return new CellMap(roots, bytes, LatestExpiry, Layout, Pages);
+
+        Cell? Survivor(Cell cell)
+        {
+            var survivor = survivorOf(cell);
+            if (hasScores && survivor != cell) rescored.Add((cell, survivor));
+            return survivor;
+        }
+    }
+
     internal CellTree TreeOf(ObjectType type) => new(_roots[(int)type]!, Pages);
 
     /// <summary>Returns a root. A small map builds its by-score tree on first use; racing threads build equal trees.</summary>
@@ -168,6 +201,14 @@ internal sealed class CellMap
         Cell[] scored = [.. All(ObjectType.SortedSet).Select(Scored)];
         Array.Sort(scored, static (a, b) => a.Name.Span.SequenceCompareTo(b.Name.Span));
         return _roots[index] = new CellNode.Leaf(scored);
+    }
+
+    private CellNode?[] RootsAfter(CellRemoval removal, ObjectType type, ReadOnlySpan<NameRange> ranges, out long bytes)
+    {
+        CellNode?[] roots = [.. _roots];
+        roots[(int)type] = removal.Remove(ranges);
+        bytes = Bytes - removal.Bytes;
+        return roots;
     }
 
     /// <summary>Whether a merge would give exactly their cells, as it does for a leader's next state. Builds no map.</summary>

@@ -12,6 +12,9 @@ internal abstract class CellNode
     /// </summary>
     private const int FewEntries = 16;
 
+    /// <summary>The <see cref="Size"/> of a subtree whose link does not record it.</summary>
+    public const long UnknownSize = 0;
+
     public static readonly CellNode Empty = new Leaf([]);
 
     public int Height { get; private init; }
@@ -23,6 +26,12 @@ internal abstract class CellNode
     /// <summary>The approximate size of its own page.</summary>
     public long Bytes { get; private init; }
 
+    /// <summary>The size of all cells below it, or <see cref="UnknownSize"/>.</summary>
+    public long Size { get; private init; }
+
+    /// <summary>Whether it is in memory, and so small that it should share a page with its neighbor.</summary>
+    public bool IsSparse => this is not Stored && Bytes < PageBytes / 4;
+
     /// <summary>Whether it is too large for one page, and must be split.</summary>
     public bool IsOverfull => Bytes > (Entries > FewEntries ? PageBytes : 2 * PageBytes);
 
@@ -31,7 +40,14 @@ internal abstract class CellNode
     /// <summary>A reference to a node in a page, which is read on demand.</summary>
     public sealed class Stored : CellNode
     {
-        public Stored(long page, int height, long count, ulong sum) => (Page, Height, Count, Sum) = (page, height, count, sum);
+        public Stored(long page, int height, long count, ulong sum, long size = UnknownSize)
+        {
+            Page = page;
+            Height = height;
+            Count = count;
+            Sum = sum;
+            Size = size;
+        }
 
         public long Page { get; }
     }
@@ -47,6 +63,7 @@ internal abstract class CellNode
                 Sum = unchecked(Sum + cell.Hash);
                 Bytes += cell.Bytes;
             }
+            Size = Bytes;
         }
 
         private Leaf(Cell[] cells, ulong sum, long bytes)
@@ -55,6 +72,7 @@ internal abstract class CellNode
             Count = cells.Length;
             Sum = sum;
             Bytes = bytes;
+            Size = bytes;
         }
 
         public Cell[] Cells { get; }
@@ -96,6 +114,7 @@ internal abstract class CellNode
             (Children, Bounds, Height, Bytes) = (children, bounds, children[0].Height + 1, (long)children.Length * ChildBytes);
             foreach (var child in children) (Count, Sum) = (Count + child.Count, unchecked(Sum + child.Sum));
             foreach (var bound in bounds) Bytes += bound.Length;
+            Size = SizeOf(children);
         }
 
         private Branch(Branch source, CellNode[] children, long count, ulong sum)
@@ -106,6 +125,7 @@ internal abstract class CellNode
             Bytes = source.Bytes;
             Count = count;
             Sum = sum;
+            Size = SizeOf(children);
         }
 
         public CellNode[] Children { get; }
@@ -145,6 +165,17 @@ internal abstract class CellNode
             count == 1 && parts.Bounds.Length == 0
                 ? Bounds
                 : [.. Bounds.AsSpan(0, from), .. parts.Bounds, .. Bounds.AsSpan(from + count - 1)]);
+
+        private static long SizeOf(CellNode[] children)
+        {
+            var size = 0L;
+            foreach (var child in children)
+            {
+                if (child.Size == UnknownSize) return UnknownSize;
+                size += child.Size;
+            }
+            return size;
+        }
     }
 
     /// <summary>
@@ -162,7 +193,11 @@ internal abstract class CellNode
         _ => new Branch([this], []),
     };
 
-    public static Branch Join(Branch left, ReadOnlyMemory<byte> bound, Branch right) =>
+    /// <summary>Returns one node with the entries of two neighbors that are in memory. It may not fit a page.</summary>
+    public static CellNode Combined(CellNode left, ReadOnlyMemory<byte> bound, CellNode right) =>
+        left is Leaf low ? new Leaf([.. low.Cells, .. ((Leaf)right).Cells]) : Join((Branch)left, bound, (Branch)right);
+
+    private static Branch Join(Branch left, ReadOnlyMemory<byte> bound, Branch right) =>
         new([.. left.Children, .. right.Children], [.. left.Bounds, bound, .. right.Bounds]);
 
     /// <summary>The shortest name that is above the first and not above the second.</summary>

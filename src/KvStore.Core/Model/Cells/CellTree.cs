@@ -45,9 +45,12 @@ internal readonly record struct CellTree(CellNode Root, PageReader? Pages)
     }
 
     /// <summary>Returns the root of the tree with this cell under the name; null removes the cell.</summary>
-    public CellNode Set(ReadOnlySpan<byte> name, Cell? cell)
+    public CellNode Set(ReadOnlySpan<byte> name, Cell? cell) => Shortened(Set(Root, name, cell));
+
+    /// <summary>The same cells under a root that fits a page, and is no branch with a single child.</summary>
+    public static CellNode Shortened(CellNode root)
     {
-        var root = Fit(Set(Root, name, cell));
+        root = root.Count == 0 ? Empty : Fit(root);
         while (root is Branch { Children: [var only] }) root = only;
         return root;
     }
@@ -67,14 +70,11 @@ internal readonly record struct CellTree(CellNode Root, PageReader? Pages)
         var index = branch.IndexOf(name);
         var child = Set(branch.Children[index], name, cell);
         if (child.Count == 0) return Without(branch, index);
-        if (cell is not null || child.Bytes >= PageBytes / 4 || branch.Children.Length == 1)
+        if (cell is not null || !child.IsSparse || branch.Children.Length == 1)
             return branch.Replace(index, child);
         var first = Math.Max(0, index - 1);
         var (left, right) = index == 0 ? (child, Open(branch.Children[1])) : (Open(branch.Children[first]), child);
-        CellNode both = left is Leaf low
-            ? new Leaf([.. low.Cells, .. ((Leaf)right).Cells])
-            : Join((Branch)left, branch.Bounds[first], (Branch)right);
-        return branch.Replace(first, 2, both.Split());
+        return branch.Replace(first, 2, Combined(left, branch.Bounds[first], right).Split());
     }
 
     private static CellNode Without(Branch branch, int index)
@@ -98,7 +98,8 @@ internal readonly record struct CellTree(CellNode Root, PageReader? Pages)
         return (((Leaf)node).Cells, (int)rank);
     }
 
-    private CellNode Open(CellNode node) =>
+    /// <summary>Returns the node in memory, and reads its page if necessary.</summary>
+    public CellNode Open(CellNode node) =>
         node is Stored stored
             ? (Pages ?? throw new InvariantViolationException("A digest has no cells; only its holder can read them."))
                 .Read(stored)

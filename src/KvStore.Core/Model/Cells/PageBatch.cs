@@ -15,11 +15,18 @@ internal sealed class PageBatch
     private const int FewPages = 256;
 
     private readonly List<(long Page, byte[]? Bytes)> _pages = [];
+    private readonly List<(long First, long End)> _deletedRanges = [];
     private readonly Stack<long> _free = [];
     private long _next;
 
     /// <summary>The page number from which all pages are deleted, before any are written.</summary>
     public long? DeletesFrom { get; private set; }
+
+    /// <inheritdoc cref="IPageStore.HasRanges"/>
+    public bool HasRanges { get; set; }
+
+    /// <summary>Long runs of pages to delete, each without its end. Empty unless it <see cref="HasRanges"/>.</summary>
+    public IReadOnlyList<(long First, long End)> DeletedRanges => _deletedRanges;
 
     /// <summary>The pages to write, in order; null bytes delete a page.</summary>
     public IReadOnlyList<(long Page, byte[]? Bytes)> Pages => _pages;
@@ -79,8 +86,25 @@ internal sealed class PageBatch
         }
         _next = layout.Next;
         roots = Array.ConvertAll(roots, Write);
-        while (_free.TryPop(out var page)) _pages.Add((page, null));
+        DeleteFreePages();
         return new CellMap(roots, cells.Bytes, cells.LatestExpiry, new PageLayout(holder, roots, _next) { Replaced = replaced });
+    }
+
+    /// <summary>A list or a stream numbers its pages as it grows, so a trim frees long runs of them.</summary>
+    private void DeleteFreePages()
+    {
+        var free = _free.ToArray();
+        _free.Clear();
+        Array.Sort(free);
+        var start = 0;
+        while (start < free.Length)
+        {
+            var end = start + 1;
+            while (end < free.Length && free[end] == free[end - 1] + 1) end++;
+            if (HasRanges && end - start > FewPages) _deletedRanges.Add((free[start], free[end - 1] + 1));
+            else for (var i = start; i < end; i++) _pages.Add((free[i], null));
+            start = end;
+        }
     }
 
     private CellNode Write(CellNode node)
@@ -88,8 +112,8 @@ internal sealed class PageBatch
         if (node is CellNode.Stored || node.Count == 0) return node;
         if (node is CellNode.Branch branch) node = WriteChildren(branch);
         var page = _free.TryPop(out var free) ? free : _next++;
-        _pages.Add((page, PageCodec.Write(node)));
-        return new CellNode.Stored(page, node.Height, node.Count, node.Sum);
+        _pages.Add((page, PageCodec.Write(node, withSizes: HasRanges)));
+        return new CellNode.Stored(page, node.Height, node.Count, node.Sum, node.Size);
     }
 
     private CellNode.Branch WriteChildren(CellNode.Branch branch)
@@ -115,7 +139,9 @@ internal sealed class PageBatch
         if (stored.Height == 0) return;
         try
         {
-            foreach (var child in ((CellNode.Branch)pages.Read(stored)).Children) CollectUnused(child, kept, pages, unused);
+            // The command has been accepted. If its budget ended this search, the remaining pages would never be deleted.
+            var branch = (CellNode.Branch)pages.Read(stored, isCharged: false);
+            foreach (var child in branch.Children) CollectUnused(child, kept, pages, unused);
         }
         catch (CellsException)
         {

@@ -9,17 +9,28 @@ internal static class PageCodec
 {
     public const int MaxHeight = 64;
 
-    public static byte[] Write(CellNode node)
+    /// <summary>Added to the height of a branch that has a size after each link.</summary>
+    private const int WithSizes = MaxHeight;
+
+    /// <param name="node">The page's content.</param>
+    /// <param name="withSizes">Whether a branch records the sizes of its subtrees.</param>
+    public static byte[] Write(CellNode node, bool withSizes = false)
     {
-        var buffer = ArrayPool<byte>.Shared.Rent(
-            (int)(2 * ClockCodec.MaxVarint + (node is CellNode.Leaf of ? CellCodec.MaxSize(of.Cells) : node.Bytes)));
+        var maxSize = node is CellNode.Leaf leaf
+            ? CellCodec.MaxSize(leaf.Cells)
+            : node.Bytes + ((CellNode.Branch)node).Children.Length * ClockCodec.MaxVarint;
+        var buffer = ArrayPool<byte>.Shared.Rent((int)(2 * ClockCodec.MaxVarint + maxSize));
         var writer = new FieldWriter(buffer);
-        writer.Count(node.Height);
+        writer.Count(node.Height + (withSizes && node.Height > 0 ? WithSizes : 0));
         if (node is CellNode.Branch branch)
         {
             writer.Count(branch.Bounds.Length);
             foreach (var bound in branch.Bounds) writer.Bytes(bound);
-            foreach (var child in branch.Children) WriteLink(ref writer, child);
+            foreach (var child in branch.Children)
+            {
+                WriteLink(ref writer, child);
+                if (withSizes) writer.Count(child.Size);
+            }
         }
         else
         {
@@ -34,8 +45,11 @@ internal static class PageCodec
     public static CellNode? Read(ReadOnlyMemory<byte> bytes)
     {
         var reader = new FieldReader(bytes);
-        var height = (int)reader.Count(MaxHeight);
-        CellNode node = height == 0 ? new CellNode.Leaf(CellCodec.Read(ref reader)) : ReadBranch(ref reader, height);
+        var kind = (int)reader.Count(MaxHeight + WithSizes);
+        var hasSizes = kind > MaxHeight;
+        CellNode node = kind == 0
+            ? new CellNode.Leaf(CellCodec.Read(ref reader))
+            : ReadBranch(ref reader, hasSizes ? kind - WithSizes : kind, hasSizes);
         return reader.IsDone ? node : null;
     }
 
@@ -47,15 +61,21 @@ internal static class PageCodec
         writer.Hash(node.Sum);
     }
 
-    public static CellNode ReadLink(ref FieldReader reader, int height) =>
-        reader.Count() is > 0 and var count ? new CellNode.Stored(reader.Count(), height, count, reader.Hash()) : CellNode.Empty;
+    public static CellNode ReadLink(ref FieldReader reader, int height, bool hasSize = false)
+    {
+        var count = reader.Count();
+        if (count <= 0) return CellNode.Empty;
+        var page = reader.Count();
+        var sum = reader.Hash();
+        return new CellNode.Stored(page, height, count, sum, hasSize ? reader.Count() : CellNode.UnknownSize);
+    }
 
-    private static CellNode.Branch ReadBranch(ref FieldReader reader, int height)
+    private static CellNode.Branch ReadBranch(ref FieldReader reader, int height, bool hasSizes)
     {
         var bounds = new ReadOnlyMemory<byte>[reader.Items()];
         var children = new CellNode[bounds.Length + 1];
         for (var i = 0; i < bounds.Length; i++) bounds[i] = reader.Bytes();
-        for (var i = 0; i < children.Length; i++) children[i] = ReadLink(ref reader, height - 1);
+        for (var i = 0; i < children.Length; i++) children[i] = ReadLink(ref reader, height - 1, hasSizes);
         return new CellNode.Branch(children, bounds);
     }
 }

@@ -8,6 +8,9 @@ internal interface IPageStore
     /// <summary>The node that stores the pages.</summary>
     NodeId Holder { get; }
 
+    /// <summary>Whether all nodes can read a change that removes a range, and a page with the sizes of its subtrees.</summary>
+    bool HasRanges => false;
+
     /// <summary>Returns a page's bytes; null if it is missing or damaged. May block on the disk.</summary>
     /// <exception cref="CellsException">The disk read failed.</exception>
     byte[]? Read(BucketKey key, long page);
@@ -24,12 +27,18 @@ internal sealed class PageReader(IPageStore store, BucketKey key)
     /// <summary>Null for no limit.</summary>
     public PageReadBudget? ReadBudget { get; set; }
 
+    /// <inheritdoc cref="IPageStore.HasRanges"/>
+    public bool HasRanges => store.HasRanges;
+
     public PageReader WithoutBudget() => new(store, key);
 
-    public CellNode Read(CellNode.Stored stored)
+    /// <param name="stored">The link to the page.</param>
+    /// <param name="isCharged">Whether the read counts toward the <see cref="ReadBudget"/>.</param>
+    public CellNode Read(CellNode.Stored stored, bool isCharged = true)
     {
         if (_cache.TryGetValue(stored.Page, out var node)) return node;
-        if (ReadBudget?.Left <= 0) throw new CellsException(key, CellsProblem.OverBudget);
+        var budget = isCharged ? ReadBudget : null;
+        if (budget?.Left <= 0) throw new CellsException(key, CellsProblem.OverBudget);
         var bytes = store.Read(key, stored.Page);
         node = bytes is null ? null : PageCodec.Read(bytes);
         if (node is null || (node.Height, node.Count, node.Sum) != (stored.Height, stored.Count, stored.Sum))
@@ -39,7 +48,7 @@ internal sealed class PageReader(IPageStore store, BucketKey key)
             _cache.Clear();
             _cachedBytes = 0;
         }
-        ReadBudget?.Left -= node.Bytes;
+        budget?.Left -= node.Bytes;
         _cachedBytes += node.Bytes;
         return _cache[stored.Page] = node;
     }

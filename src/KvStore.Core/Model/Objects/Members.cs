@@ -14,6 +14,9 @@ namespace KvStore.Core.Objects;
 /// </summary>
 internal sealed class Members
 {
+    /// <summary>What a member of a removed range counts in <see cref="TouchedBytes"/>: its share of deleting its page.</summary>
+    private const int CutMemberBytes = 4;
+
     private Members(ObjectType type, CellMap cells, CellMap? origin) => (Type, Cells, Origin) = (type, cells, origin);
 
     public ObjectType Type { get; }
@@ -41,6 +44,12 @@ internal sealed class Members
     internal CellMap? Origin { get; }
 
     internal ImmutableStack<ReadOnlyMemory<byte>> Touched { get; private init; } = [];
+
+    /// <summary>The ranges that were removed. Their names are not in <see cref="Touched"/>.</summary>
+    internal ImmutableStack<NameRange> Cuts { get; private init; } = [];
+
+    /// <summary>Whether a range of members can be removed as such, without listing their names.</summary>
+    internal bool HasRanges => Type.HasRanges() && Cells.Pages is { HasRanges: true };
 
     /// <summary>Whether it was built in bulk from its origin, so that <see cref="Touched"/> lacks some changes.</summary>
     internal bool IsRebuilt { get; private init; }
@@ -126,6 +135,22 @@ internal sealed class Members
     public Members Without(ReadOnlyMemory<byte> name) =>
         Cells.Set(Type, name.Span, null) is var cells && cells != Cells ? Touch(cells, name, 0, 0) : this;
 
+    /// <summary>Removes many members in one pass. Not for a hash.</summary>
+    public Members WithoutAll(IReadOnlyList<ReadOnlyMemory<byte>> names)
+    {
+        var cells = Cells.Filter(Type, NameRange.OfEach(names), survivorOf: static _ => null);
+        var touched = Origin is null ? Touched : names.Aggregate(Touched, static (all, name) => all.Push(name));
+        return Changed(cells, touched, Cuts, names.Sum(static name => (long)Cell.Overhead + name.Length), longest: 0);
+    }
+
+    /// <summary>Removes a range at a cost that hardly depends on its length. See <see cref="HasRanges"/>.</summary>
+    public Members Without(NameRange range)
+    {
+        var cells = Cells.Cut(Type, range);
+        var bytes = Cell.Overhead + range.First.Length + range.Last.Length + CutMemberBytes * (Count - cells.CountOf(Type));
+        return Changed(cells, Touched, Cuts.Push(range), bytes, longest: 0);
+    }
+
     /// <summary>Inserts a list element at an index from 0 to <see cref="Count"/>.</summary>
     public Members Insert(long index, ReadOnlyMemory<byte> element, ulong random) =>
         With(
@@ -159,6 +184,7 @@ internal sealed class Members
         IsRebuilt = IsRebuilt,
         IsRotated = true,
         Touched = Touched,
+        Cuts = Cuts,
         TouchedBytes = TouchedBytes,
         Longest = Longest,
     };
@@ -169,12 +195,18 @@ internal sealed class Members
     /// <summary>Returns the bytes needed to write the object over these stored cells.</summary>
     internal long BytesToWriteOn(CellMap stored) => Origin == stored && stored.IsLarge ? TouchedBytes : Bytes;
 
-    private Members Touch(CellMap cells, ReadOnlyMemory<byte> name, long valueBytes, int longest) => new(Type, cells, Origin)
-    {
-        IsRebuilt = IsRebuilt,
-        IsRotated = IsRotated,
-        Touched = Origin is null ? Touched : Touched.Push(name),
-        TouchedBytes = TouchedBytes + Cell.Overhead + name.Length + valueBytes,
-        Longest = Math.Max(Longest, longest),
-    };
+    private Members Touch(CellMap cells, ReadOnlyMemory<byte> name, long valueBytes, int longest) =>
+        Changed(cells, Origin is null ? Touched : Touched.Push(name), Cuts, Cell.Overhead + name.Length + valueBytes, longest);
+
+    private Members Changed(
+        CellMap cells, ImmutableStack<ReadOnlyMemory<byte>> touched, ImmutableStack<NameRange> cuts, long bytes, int longest) =>
+        new(Type, cells, Origin)
+        {
+            IsRebuilt = IsRebuilt,
+            IsRotated = IsRotated,
+            Touched = touched,
+            Cuts = cuts,
+            TouchedBytes = TouchedBytes + bytes,
+            Longest = Math.Max(Longest, longest),
+        };
 }

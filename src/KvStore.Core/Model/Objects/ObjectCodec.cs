@@ -19,6 +19,9 @@ internal static class ObjectCodec
     /// <summary>Added to the form for each type after the sorted set, up to <see cref="CellMap.LastEncoded"/>.</summary>
     private const int Extended = 3;
 
+    /// <summary>Added to the type of a removal that has a first and a last name.</summary>
+    private const int Cut = 16;
+
     private enum Form
     {
         Inline = 0,
@@ -154,20 +157,34 @@ internal static class ObjectCodec
     {
         writer.Clock(change.BaseContext);
         WriteInline(ref writer, change.Written, last);
-        writer.Count(change.Removed.Count);
+        writer.Count(change.Removed.Count + change.Cuts.Count);
         foreach (var (type, name) in change.Removed)
         {
             writer.Count((int)type - 1);
             writer.Bytes(name);
         }
+        foreach (var (type, range) in change.Cuts)
+        {
+            writer.Count(Cut + (int)type - 1);
+            writer.Bytes(range.First);
+            writer.Bytes(range.Last);
+        }
     }
 
     private static CellChange ReadChange(ref FieldReader reader, VersionVector clock, ObjectType last)
     {
-        var (baseContext, written, removed) =
-            (reader.Clock(), ReadInline(ref reader, clock, last), new List<(ObjectType, ReadOnlyMemory<byte>)>());
+        var baseContext = reader.Clock();
+        var written = ReadInline(ref reader, clock, last);
+        List<(ObjectType, ReadOnlyMemory<byte>)> removed = [];
+        List<(ObjectType, NameRange)> cuts = [];
         for (var left = reader.Items(); left > 0 && reader.IsValid; left--)
-            removed.Add(((ObjectType)(reader.Count((int)ObjectTypes.Last - 1) + 1), reader.Bytes()));
-        return new CellChange(baseContext, written, removed);
+        {
+            var kind = reader.Count(2 * Cut - 1);
+            var type = (ObjectType)(kind % Cut + 1);
+            reader.Require(type <= ObjectTypes.Last && (kind < Cut || type.HasRanges()));
+            if (kind < Cut) removed.Add((type, reader.Bytes()));
+            else cuts.Add((type, new NameRange(reader.Bytes(), reader.Bytes())));
+        }
+        return new CellChange(baseContext, written, removed) { Cuts = cuts };
     }
 }

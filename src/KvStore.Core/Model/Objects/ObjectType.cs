@@ -46,4 +46,8 @@ internal static class ObjectTypes
     public static string NoValue(ObjectType? type) =>
         $"The key holds a {type?.Noun() ?? "hash, list, set, sorted set or stream"}, not a single value. "
         + "Nothing was changed. Use a call for that type, or another key.";
+
+    /// <summary>Whether a range of its members can be removed unread, because no index refers to them.</summary>
+    public static bool HasRanges(this ObjectType type) =>
+        type is not (ObjectType.Bytes or ObjectType.Hash or ObjectType.SortedSet);
 }

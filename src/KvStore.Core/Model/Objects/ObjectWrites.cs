@@ -158,7 +158,10 @@ internal static class ObjectWrites
         }
         if (!cells.IsLarge) return cells;
         written.Sort(static (a, b) => a.Name.Span.SequenceCompareTo(b.Name.Span));
-        return cells.With(new CellChange(held.Context, CellMap.Of(type => type == members.Type ? [.. written] : []), removed));
+        return cells.With(new CellChange(held.Context, CellMap.Of(type => type == members.Type ? [.. written] : []), removed)
+        {
+            Cuts = [.. members.Cuts.Select(range => (members.Type, range))],
+        });
     }
 
     /// <summary>The state with one more sibling, and without cells.</summary>

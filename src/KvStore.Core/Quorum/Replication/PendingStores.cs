@@ -368,6 +368,7 @@ internal sealed class PendingStores(ReplicaState state, KeyQueues queues, int sm
         // An unreadable record does not tell which pages it had. Unless all others are deleted, they stay on disk forever.
         var pages = wasDamaged ? PageBatch.DeletingBeyond(cells) : new PageBatch();
         pages.EndsStaging |= endsStaging;
+        pages.HasRanges = Pages.HasRanges;
         next = Open(pending.Key, next.With(pages.ToStoredForm(stored, cells, smallObjectBytes, Pages.Holder)));
         return pages;
     }

@@ -352,6 +352,8 @@ internal sealed class ReplicaDisk(ReplicaContext context, PartitionId partition,
     {
         if (pages.DeletesFrom is { } first)
             yield return new(DataKeys.Page(partition, name, first), Value: null, DataKeys.Page(partition, name, long.MaxValue));
+        foreach (var (from, end) in pages.DeletedRanges)
+            yield return new(DataKeys.Page(partition, name, from), Value: null, DataKeys.Page(partition, name, end));
         if (pages.BeginsStaging) yield return new(DataKeys.StagingMark(partition, name), ReadOnlyMemory<byte>.Empty);
         if (pages.EndsStaging) yield return new(DataKeys.StagingMark(partition, name), Value: null);
         foreach (var (page, bytes) in pages.Pages)

@@ -281,6 +281,7 @@ internal sealed class ReplicaSession(ReplicaContext context, ReplicaComponents p
         var pages = new StoredPages(context.Disk.Store, context.Self, parts.Partition)
         {
             BeforeDiskRead = EventLoop.BeforeBlocking,
+            Level = () => context.Ring.Level,
         };
         var retries = context.RetriesOf(parts.Partition);
         var replica = new Replica(parts.Partition, meta, stoppedCleanly, tree, options, retries)
