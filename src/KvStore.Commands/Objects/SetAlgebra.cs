@@ -1,3 +1,4 @@
+using KvStore.Commands.Copies;
 using KvStore.Core.Objects;
 
 namespace KvStore.Commands.Objects;
@@ -28,10 +29,11 @@ internal static class SetAlgebra
         WeightedSet[] sources, Func<double, double, double> aggregate)
     {
         sources = [.. sources.OrderBy(source => source.Set.Count)];
-        foreach (var member in sources[0].Set.All())
+        var smallest = sources[0].Set;
+        foreach (var member in smallest.All())
         {
             var (score, next) = (OrZero(sources[0].ScoreOf(member)), 1);
-            for (; next < sources.Length && sources[next].Set.Find(member.Name) is { } same; next++)
+            for (; next < sources.Length && LookUp(member, smallest, sources[next].Set) is { } same; next++)
                 score = OrZero(aggregate(score, sources[next].ScoreOf(same)));
             if (next == sources.Length) yield return (member.Name, score);
         }
@@ -63,12 +65,30 @@ internal static class SetAlgebra
     public static IEnumerable<(ReadOnlyMemory<byte> Name, double Score)> Difference(
         WeightedSet[] sources, Func<double, double, double> aggregate) =>
         from member in sources[0].Set.All()
-        where !sources.Skip(1).Any(other => other.Set.Has(member.Name))
+        where !sources.Skip(1).Any(other => LookUp(member, sources[0].Set, other.Set) is not null)
         select (member.Name, sources[0].ScoreOf(member));
 
     /// <summary>Counts the members, up to a limit. A limit of 0 means no limit.</summary>
     public static Reply Count(IEnumerable<Member> members, long limit) =>
         MemberReplies.Of((limit == 0 ? members : members.Take(int.CreateSaturating(limit))).Count());
+
+    /// <summary>
+    /// Looks up a member of one set in another. If that is a copy which lacks the page, its next fetch also asks for the members
+    /// that follow. It would otherwise read ahead blindly, and fetch most of a large set.
+    /// </summary>
+    private static Member? LookUp(Member member, ObjectDraft of, ObjectDraft other)
+    {
+        try
+        {
+            return other.Find(member.Name);
+        }
+        catch (MissingPageException missing)
+        {
+            var rest = new RankRange(of.RankOf(member.Name.Span), of.Ranks);
+            missing.Copy.Expect(of.Walk(rest).Select(static next => next.Name));
+            throw;
+        }
+    }
 
     private static double OrZero(double score) => double.IsNaN(score) ? 0 : score;
 }

@@ -39,6 +39,18 @@ public sealed class CopyEvaluationSpec
         Assert.InRange(commit.Bytes, 1, 256);
     }
 
+    [Theory]
+    [InlineData("ZINTER 2 few long")]
+    [InlineData("ZDIFF 2 few long")]
+    public void Combining_a_small_set_with_a_large_one_ships_only_the_pages_of_its_members(string command)
+    {
+        Fill("long", ObjectType.SortedSet, 30_000);
+        _leaders.Run(Read(["SADD", "few", .. Enumerable.Range(0, 50).Select(i => $"{i * 700}")]), _at);
+        Assert.IsType<CopyStep.Commit>(Evaluate(Read(command.Split(' '))));
+        Assert.Equal(2, _copies.Rounds);
+        Assert.InRange(_copies.FetchedBytes, 1, 100 * 1024);
+    }
+
     [Fact]
     [Trait("Run", "Release")]
     public void A_whole_collection_is_fetched_in_few_rounds()
