@@ -18,6 +18,9 @@ namespace KvStore.Listeners.Http;
 /// </summary>
 internal static class BucketEndpoints
 {
+    /// <summary>This many buckets are counted at once, so that their requests share the messages between the nodes.</summary>
+    private const int CountedTogether = 16;
+
     /// <summary>The timeout for counting all buckets. It is short because the list is needed most when nodes are down.</summary>
     private static readonly TimeSpan CountTimeout = TimeSpan.FromSeconds(2);
 
@@ -48,17 +51,23 @@ internal static class BucketEndpoints
     {
         if (!rights.Keys.IsAll) return List(ring, rights);
         var (began, counts) = (counting.Time.GetTimestamp(), new Dictionary<BucketName, KeysCounted?>());
-        foreach (var bucket in ring.Buckets.Definitions.Where(bucket => MayCount(bucket.Name)))
-            counts[bucket.Name] = await counting.Contents(bucket.Name, CountTimeout - counting.Time.GetElapsedTime(began));
-        var left = CountTimeout - counting.Time.GetElapsedTime(began);
+        foreach (var names in ring.Buckets.Definitions.Select(bucket => bucket.Name).Where(MayCount).Chunk(CountedTogether))
+        {
+            var counted = await Task.WhenAll(names.Select(Count));
+            foreach (var (name, count) in names.Zip(counted)) counts[name] = count;
+        }
         foreach (var (name, tally) in (await counting.WithDatabases(
-            BucketName.Default, ring.Buckets.Implicit.Select(database => database.Name).Where(MayCount), left)).InUse)
+            BucketName.Default, ring.Buckets.Implicit.Select(database => database.Name).Where(MayCount), Left())).InUse)
         {
             counts[name] = tally is not { } keys ? null
                 : ring.Buckets.Find(name) is { IsStrong: false } ? new KeysCounted(keys, [])
-                : await counting.Contents(name, CountTimeout - counting.Time.GetElapsedTime(began));
+                : await Count(name);
         }
         return List(ring, rights, counts);
+
+        TimeSpan Left() => CountTimeout - counting.Time.GetElapsedTime(began);
+
+        Task<KeysCounted?> Count(BucketName bucket) => counting.Contents(bucket, Left());
 
         bool MayCount(BucketName bucket) => rights.Allows(Access.ToWholeBucket(Role.Read, bucket).As("DBSIZE"));
     }

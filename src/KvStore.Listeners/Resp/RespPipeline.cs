@@ -145,6 +145,7 @@ internal sealed class RespPipeline(
 
         // Only success clears this, so it also covers the refusals that never reach the command.
         if (command.Name == "KV.USE") session.LacksBucket = true;
+        session.HasWritten |= info is { IsWrite: true };
         session.Activity.LastCommand = statistics?.Name;
         // Refuse an oversized value first, so that it is not held while waiting for capacity.
         var argumentBytes = BytesOf(command.Arguments);

@@ -80,6 +80,9 @@ internal sealed class RespSession(
     /// </summary>
     public bool LacksBucket { get; set; }
 
+    /// <summary>Whether the connection has sent a command that may write.</summary>
+    public bool HasWritten { get; set; }
+
     public SessionLogin Login => field ?? Interlocked.CompareExchange(ref field, new SessionLogin(Close), null) ?? field;
 
     /// <summary>The current rights. They can change at any time.</summary>

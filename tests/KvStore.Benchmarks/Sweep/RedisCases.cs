@@ -4,7 +4,9 @@ namespace KvStore.Benchmarks.Sweep;
 /// The Redis commands of the sweep, which the nodes and Valkey both get. In a command, MEMBER is a random member, INDEX a random
 /// number below the size, SIZE the size, TENTH a tenth of it, and VALUE a value of 40 bytes. A semicolon separates commands.
 /// </summary>
-internal sealed class RedisCases(RedisData data)
+/// <param name="data">The data, and the connection that writes it.</param>
+/// <param name="monitor">A connection that never writes.</param>
+internal sealed class RedisCases(RedisData data, RespConnection monitor)
 {
     public const string Set = "SET key:MEMBER VALUE", Get = "GET key:MEMBER", GetLarge = "GET {s}large";
     public const string SetField = "HSET {s}hash MEMBER VALUE", GetField = "HGET {s}hash MEMBER";
@@ -49,6 +51,7 @@ internal sealed class RedisCases(RedisData data)
         data.LoadAll();
         data.Group("workers");
         foreach (var command in Flat) yield return Of(command);
+        yield return new("INFO, on a connection that has not written", () => monitor.Require(Info)) { Baseline = Info };
         foreach (var command in Linear) yield return Of(command) with { IsLinear = true };
         foreach (var other in others) yield return other;
 

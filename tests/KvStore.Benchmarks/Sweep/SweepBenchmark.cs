@@ -59,7 +59,7 @@ internal static class SweepBenchmark
             ["--appendonly", "yes", "--appendfsync", "always", "--save", "", "--auto-aof-rewrite-percentage", "0"];
         using var server = RedisServer.Start(PeerPrograms.Find("valkey-server")!, port, settings).GetAwaiter().GetResult();
         using var connection = new RespConnection(server.Endpoint);
-        var target = new SweepTarget(Baseline, each => new RedisCases(new RedisData(connection, each)).All());
+        var target = new SweepTarget(Baseline, each => new RedisCases(new RedisData(connection, each), connection).All());
         results.Measure(target, new CostMeter([server.ProcessId]), size, filter: "");
     }
 
@@ -79,10 +79,12 @@ internal static class SweepBenchmark
     private static IEnumerable<SweepCase> OfBucket(NodeGroup cluster, string bucket, int size)
     {
         using var connection = new RespConnection(cluster[1].Ports.RespEndpoint);
+        using var monitor = new RespConnection(cluster[1].Ports.RespEndpoint);
         using var client = DotnetLoad.Connect(cluster);
         using var http = new HttpClient();
         connection.Require("KV.USE", bucket);
+        monitor.Require("KV.USE", bucket);
         var others = new ClientCases(cluster, client, http, bucket, size).All();
-        foreach (var one in new RedisCases(new RedisData(connection, size)).All(others)) yield return one;
+        foreach (var one in new RedisCases(new RedisData(connection, size), monitor).All(others)) yield return one;
     }
 }

@@ -18,7 +18,11 @@ internal sealed class InfoCommand(
 
     private static readonly TimeSpan AskedByName = TimeSpan.FromSeconds(2);
 
+    /// <summary>How long a plain INFO reuses counts, so that many new connections do not each query all partitions.</summary>
+    private static readonly TimeSpan ReusedFor = TimeSpan.FromSeconds(1);
+
     private readonly ProcessSections _process = new(listener.Spaces.Gateway.Runtime);
+    private volatile DatabaseCounts? _latest;
 
     public RespCommandInfo Define() => RespCommandGroup.Server.Async(
         "INFO", -1, CommandFlags.None, "Returns the node's statistics and the estimated number of keys in each database.",
@@ -28,16 +32,17 @@ internal sealed class InfoCommand(
     {
         var named = request.Arguments.Select(RespArguments.Keyword).ToHashSet();
         var (session, connections, text) = (request.Session, listener.Connections, new InfoText());
-        var usage = IsWanted("Memory") ? scripting.Usage(InPassing, request.Cancelled) : Task.FromResult<ScriptUsage>(default);
-        var keyspace =
-            IsWanted("Keyspace") ? await Keyspace(request, named.Contains("KEYSPACE") ? AskedByName : InPassing) : null;
-        var scripts = await usage;
+        var counts = named.Count == 0 ? RecentCounts(request) : null;
+        var libraries =
+            counts is null && IsWanted("Memory") ? scripting.ReadLibraries(InPassing, request.Cancelled) : Task.CompletedTask;
+        if (IsWanted("Keyspace")) counts ??= await Count(request, named.Contains("KEYSPACE") ? AskedByName : InPassing);
+        await libraries;
         var (gateway, bucket) = (listener.Spaces.Gateway, MaxMemory.BucketOf(listener, request));
         var size = IsWanted("Memory") ? await SizeOf(bucket, session) : default;
 
         if (Begin("Server")) _process.Server(text, session);
         if (Begin("Clients")) TrafficSections.Clients(text, connections);
-        if (Begin("Memory")) _process.Memory(text, scripts, gateway.Memory.Held, bucket, size);
+        if (Begin("Memory")) _process.Memory(text, scripting.Usage(), gateway.Memory.Held, bucket, size);
         if (Begin("Persistence")) _process.Persistence(text);
         if (Begin("Stats"))
             TrafficSections.Stats(text, connections, gateway.PubSub, listener.Tracking, gateway.Sizes.EvictedKeys);
@@ -49,7 +54,7 @@ internal sealed class InfoCommand(
         if (Begin("Latencystats")) TrafficSections.Latencies(text, connections.Statistics);
         if (Begin("Cluster")) text.Add("cluster_enabled", session.Slots is null ? 0 : 1);
         if (Begin("KvStore")) text.Add(facts()).Add("connection_bucket", request.Bucket.Value);
-        if (keyspace is not null) text.Section("Keyspace").Add(keyspace);
+        if (counts is not null) text.Section("Keyspace").Add(Keyspace(counts, session));
         return new RespReply.Verbatim(text.ToString());
 
         bool IsWanted(string section) =>
@@ -75,19 +80,39 @@ internal sealed class InfoCommand(
         return new BucketSize(bytes, use.PeakBytes);
     }
 
+    private static BucketName ZeroOf(RespRequest request) =>
+        request.Session.Database == 0 ? request.Bucket : request.Session.Bucket;
+
+    /// <summary>A connection that has written gets new counts, so that it sees its own keys.</summary>
+    private DatabaseCounts? RecentCounts(RespRequest request)
+    {
+        if (request.Session is { HasWritten: true } or { DatabaseCount: <= 1 } || _latest is not { } latest) return null;
+        var isRecent = listener.Spaces.Counting.Time.GetElapsedTime(latest.BeganAt) < ReusedFor;
+        return isRecent && latest.Zero == ZeroOf(request) && latest.Epoch == listener.Spaces.Ring.Epoch ? latest : null;
+    }
+
     /// <summary>Null unless every database was counted in time: a missing line would mean that its database is empty.</summary>
-    private async Task<(string, string)[]?> Keyspace(RespRequest request, TimeSpan timeout)
+    private async Task<DatabaseCounts?> Count(RespRequest request, TimeSpan timeout)
     {
         var (counting, session) = (listener.Spaces.Counting, request.Session);
-        var zero = session.Database == 0 ? request.Bucket : session.Bucket;
+        var began = counting.Time.GetTimestamp();
+        var epoch = listener.Spaces.Ring.Epoch;
+        var zero = ZeroOf(request);
         var (own, others) = session.DatabaseCount > 1
             ? await counting.WithDatabases(zero, Databases.Names, timeout)
             : (await counting.Estimate(zero, timeout, session.Share()), []);
         if (own is null || others.Exists(database => database.Tally is null)) return null;
+        var counts = new DatabaseCounts(began, epoch, zero, own.Value, others);
+        if (session.DatabaseCount > 1) _latest = counts;
+        return counts;
+    }
+
+    private static (string, string)[] Keyspace(DatabaseCounts counts, RespSession session)
+    {
         return
         [
-            .. Line("db0", MayCount(zero) ? own : null),
-            .. others.Where(other => MayCount(other.Name)).SelectMany(other => Line(other.Name.Value, other.Tally)),
+            .. Line("db0", MayCount(counts.Zero) ? counts.OfZero : null),
+            .. counts.Others.Where(other => MayCount(other.Name)).SelectMany(other => Line(other.Name.Value, other.Tally)),
         ];
 
         bool MayCount(BucketName bucket) => session.Rights.Allows(Access.ToWholeBucket(Role.Read, bucket));
@@ -96,4 +121,7 @@ internal sealed class InfoCommand(
     private static (string, string)[] Line(string name, KeyTotals? count) => count is { Keys: > 0 } tally
         ? [(name, string.Create(CultureInfo.InvariantCulture, $"keys={tally.Keys},expires={tally.Expiring},avg_ttl=0"))]
         : [];
+
+    private sealed record DatabaseCounts(
+        long BeganAt, RingEpoch Epoch, BucketName Zero, KeyTotals OfZero, List<(BucketName Name, KeyTotals? Tally)> Others);
 }

@@ -41,12 +41,16 @@ internal sealed class ScriptingCommands(KeyAccess keys)
         new FunctionCommand(_functions, keys.Spaces).Define(),
     ];
 
-    /// <summary>For INFO. If the libraries cannot be read in time, their figures are those that were last reported.</summary>
-    public async Task<ScriptUsage> Usage(TimeSpan timeout, CancellationToken cancelled)
+    /// <summary>Updates the libraries' figures in <see cref="Usage"/>, if they can be read in time.</summary>
+    public async Task ReadLibraries(TimeSpan timeout, CancellationToken cancelled)
     {
         var read = _functions.Read(cancelled);
         await read.WaitAsync(timeout, keys.Spaces.Gateway.Time, cancelled).IgnoringFailure();
         if (read.IsCompletedSuccessfully && (await read).TryGet(out var catalogue, out _)) _reported = catalogue;
+    }
+
+    public ScriptUsage Usage()
+    {
         var ((scripts, bytes), libraries) = (_scripts.Usage(), _reported.Libraries);
         return new ScriptUsage(
             scripts, bytes, libraries.Count, libraries.Sum(one => one.Functions.Count), libraries.Sum(one => one.Source.Length));

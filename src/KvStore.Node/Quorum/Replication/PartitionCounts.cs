@@ -149,12 +149,7 @@ internal sealed class PartitionCounts(
                 if (context.Ring.Buckets.Find(changed.Bucket) is { } bucket) Recount(bucket);
                 break;
             case CountMessage.Recounted done when _counts.GetValueOrDefault(done.For.Bucket.Name) == done.For:
-                // A database that has changed since the recount started already has an entry.
-                foreach (var database in context.Ring.Buckets.Implicit.Where(
-                    database => !database.IsStrong && done.Unused.Contains(database.Name)))
-                    _counts.TryAdd(
-                        database.Name,
-                        new MaintainedCount(database, new KeyCount(Now), isComplete: true) { HasDueIndex = true });
+                foreach (var name in done.Unused) StartEmpty(name);
                 if (done.For.HasDueIndex == true) done.For.HasDueIndex = done.HasDueIndex;
                 OnRecounted(done.For, done.Count);
                 break;
@@ -212,7 +207,21 @@ internal sealed class PartitionCounts(
                 : null;
         var kept = _counts[bucket.Name] =
             new MaintainedCount(bucket, new KeyCount(now), isComplete: false) { HasDueIndex = true };
-        slot.Pass.TellStorage(new Recounts.Request(slot.Address, partition, kept, now) { Earlier = earlier });
+        var buckets = context.Ring.Buckets;
+        var uncounted = buckets.Definitions.Concat(buckets.Implicit)
+            .Where(other => !other.IsStrong && !_counts.ContainsKey(other.Name));
+        slot.Pass.TellStorage(new Recounts.Request(slot.Address, partition, kept, now)
+        {
+            Earlier = earlier,
+            Others = [.. uncounted.Select(other => other.Name).Order()],
+        });
+    }
+
+    /// <summary>A bucket that has changed since the recount started already has an entry, and keeps it.</summary>
+    private void StartEmpty(BucketName name)
+    {
+        if (context.Ring.Buckets.Find(name) is { IsStrong: false } bucket)
+            _counts.TryAdd(name, new MaintainedCount(bucket, new KeyCount(Now), isComplete: true) { HasDueIndex = true });
     }
 
     /// <summary>
@@ -250,9 +259,13 @@ internal sealed class PartitionCounts(
 
     private void Answer(CountMessage.Asked asked, KeyTotals tally)
     {
-        var vacant = _counts.Values.OfType<MaintainedCount>()
-            .Where(kept => kept is { IsComplete: true, Count.Total.Keys: 0 } && kept.IsOf(context.Ring.Buckets))
-            .Aggregate(default(DatabaseSet), (others, kept) => others.With(kept.Bucket.Name));
+        var vacant = default(DatabaseSet);
+        foreach (var database in Databases.Names)
+        {
+            var kept = _counts.GetValueOrDefault(database);
+            if (kept is { IsComplete: true, Count.Total.Keys: 0 } && kept.IsOf(context.Ring.Buckets))
+                vacant = vacant.With(database);
+        }
         asked.Requester.Tell(new ReplicaProtocol.ReplicaCounted(context.Self, tally) { Vacant = vacant });
     }
 

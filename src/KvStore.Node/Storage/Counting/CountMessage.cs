@@ -1,5 +1,4 @@
 using Akka.Actor;
-using KvStore.Core.Buckets;
 using KvStore.Core.Counting;
 using KvStore.Core.Identity;
 using KvStore.Wire;
@@ -22,8 +21,11 @@ internal abstract record CountMessage : ILocalMessage
     public sealed record Changed(BucketName Bucket) : CountMessage;
 
     /// <summary>The count of the keys that were stored when the recount started; null if a record was unreadable.</summary>
-    public sealed record Recounted(MaintainedCount For, KeyCount? Count, DatabaseSet Unused = default) : CountMessage
+    public sealed record Recounted(MaintainedCount For, KeyCount? Count) : CountMessage
     {
+        /// <summary>Those of <see cref="Recounts.Request.Others"/> that had no state in the partition.</summary>
+        public IReadOnlyList<BucketName> Unused { get; init; } = [];
+
         /// <inheritdoc cref="MaintainedCount.HasDueIndex"/>
         public bool HasDueIndex { get; init; }
     }

@@ -1,5 +1,4 @@
 using Akka.Actor;
-using KvStore.Core.Buckets;
 using KvStore.Core.Counting;
 using KvStore.Core.Identity;
 using KvStore.Data;
@@ -15,8 +14,6 @@ namespace KvStore.Node.Counting;
 /// </summary>
 internal sealed class Recounts(NodeDisk disk, IActorRef scanner)
 {
-    private static readonly BucketName[] DatabasesByName = [.. Databases.Names.Order()];
-
     private readonly Queue<AtSnapshot> _jobs = new();
     private IRecount? _running;
 
@@ -60,22 +57,22 @@ internal sealed class Recounts(NodeDisk disk, IActorRef scanner)
         }
     }
 
-    /// <summary>
-    /// Returns the databases that have no state in the partition. This usually takes one seek, and saves each of them a recount.
-    /// </summary>
-    private DatabaseSet Unused(AtSnapshot job)
+    /// <summary>Returns the other buckets that have no state in the partition, which saves each of them a recount.</summary>
+    private List<BucketName> Unused(AtSnapshot job)
     {
-        var (partition, unused) = (job.Request.Partition, default(DatabaseSet));
+        var partition = job.Request.Partition;
+        List<BucketName> unused = [];
+        if (job.Request.Others.Count == 0) return unused;
         try
         {
             using var states = disk.Store.NewIterator(
                 new IterateOptions { Prefix = DataKeys.States(partition), Snapshot = job.Snapshot, FillCache = false });
-            states.Seek(DataKeys.States(partition, DatabasesByName[0]));
-            foreach (var database in DatabasesByName)
+            states.Seek(DataKeys.States(partition, job.Request.Others[0]));
+            foreach (var bucket in job.Request.Others)
             {
-                var prefix = DataKeys.States(partition, database);
+                var prefix = DataKeys.States(partition, bucket);
                 if (states.Valid && states.Key.SequenceCompareTo(prefix) < 0) states.Seek(prefix);
-                if (!states.Valid || !states.Key.StartsWith(prefix)) unused = unused.With(database);
+                if (!states.Valid || !states.Key.StartsWith(prefix)) unused.Add(bucket);
             }
         }
         catch (StorageException)
@@ -85,11 +82,14 @@ internal sealed class Recounts(NodeDisk disk, IActorRef scanner)
         return unused;
     }
 
-    private void End(IRecount? result, DatabaseSet unused = default)
+    private void End(IRecount? result, List<BucketName>? unused = null)
     {
         var job = _jobs.Dequeue();
-        job.Request.ReplyTo.Tell(
-            new CountMessage.Recounted(job.Request.For, result?.Count, unused) { HasDueIndex = result?.HasDueIndex == true });
+        job.Request.ReplyTo.Tell(new CountMessage.Recounted(job.Request.For, result?.Count)
+        {
+            Unused = unused ?? [],
+            HasDueIndex = result?.HasDueIndex == true,
+        });
         _running?.End();
         _running = null;
         job.Snapshot.Dispose();
@@ -104,6 +104,9 @@ internal sealed class Recounts(NodeDisk disk, IActorRef scanner)
     {
         /// <summary>The totals of the same keys at an earlier time, if the due index can bring them up to date.</summary>
         public CountRecord? Earlier { get; init; }
+
+        /// <summary>The other buckets that have no count yet, sorted by name.</summary>
+        public IReadOnlyList<BucketName> Others { get; init; } = [];
     }
 
     public sealed record AtSnapshot(Request Request, StoreSnapshot Snapshot) : ILocalMessage;

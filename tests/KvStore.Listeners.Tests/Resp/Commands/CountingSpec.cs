@@ -12,10 +12,12 @@ using KvStore.Core.Placement;
 using KvStore.Listeners.Http;
 using KvStore.Listeners.Keys;
 using KvStore.Listeners.Resp;
+using KvStore.Listeners.Runtime;
 using KvStore.Node;
 using KvStore.Node.Counting;
 using KvStore.Wire;
 using Microsoft.AspNetCore.Http;
+using Microsoft.Extensions.Time.Testing;
 
 namespace KvStore.Listeners.Tests.Resp.Commands;
 
@@ -92,6 +94,45 @@ public sealed class CountingSpec() : ActorSpec(TestNodes.ConfigOf(TestNodes.Alon
         Assert.Equal(":41", await last);
     }
 
+    [Fact]
+    public async Task The_list_of_buckets_does_not_wait_for_one_count_before_it_asks_for_the_next()
+    {
+        Open(TestActor, ListenerRuntime.Machine with { Time = new FakeTimeProvider(DateTimeOffset.UtcNow) });
+        var quorum = Quorum.OfMajorities(1, sloppy: false);
+        Assert.Null(await _listener.Spaces.Changes.Make(
+            new BucketChange.Create(BucketName.Create("second"), BucketPolicy.Siblings, quorum), default));
+        var list = Buckets();
+        await ExpectMsgAsync<CountKeys>(Timeout);
+        var first = LastSender;
+        await ExpectMsgAsync<CountKeys>(Timeout);
+        var counted = new KeysCounted(new KeyTotals(7, 0, 0, 0), []) { Vacant = DatabaseSet.All };
+        first.Tell(counted);
+        LastSender.Tell(counted);
+        await ExpectMsgAsync<CountKeys>(Timeout);
+        LastSender.Tell(counted);
+        Assert.Equal(2, (await list).Split("\"keys\":7,").Length - 1);
+    }
+
+    [Fact]
+    public async Task A_plain_INFO_reuses_the_counts_of_the_last_second_unless_its_connection_has_written()
+    {
+        var time = new FakeTimeProvider(DateTimeOffset.UtcNow);
+        Open(_node.Coordinator, ListenerRuntime.Machine with { Time = time });
+        var writer = TestAccounts.Session();
+        writer.HasWritten = true;
+        await Ask("SET a 1");
+        Assert.Contains("db0:keys=1,", await Ask("INFO"), StringComparison.Ordinal);
+
+        await Ask("SET b 1");
+        Assert.Contains("db0:keys=1,", await Ask("INFO"), StringComparison.Ordinal);
+        Assert.Contains("db0:keys=2,", await Ask("INFO", writer), StringComparison.Ordinal);
+        await Ask("SET c 1");
+        Assert.Contains("db0:keys=3,", await Ask("INFO keyspace"), StringComparison.Ordinal);
+        await Ask("SET d 1");
+        time.Advance(TimeSpan.FromSeconds(1));
+        Assert.Contains("db0:keys=4,", await Ask("INFO"), StringComparison.Ordinal);
+    }
+
     public async Task InitializeAsync() => _node = await TestNodes.Start(Sys);
 
     public Task DisposeAsync() => Task.CompletedTask;
@@ -111,10 +152,10 @@ public sealed class CountingSpec() : ActorSpec(TestNodes.ConfigOf(TestNodes.Alon
         return reply;
     }
 
-    private void Open(IActorRef coordinator)
+    private void Open(IActorRef coordinator, ListenerRuntime? runtime = null)
     {
-        var spaces = new KeySpaces(
-            new KeyValueGateway(coordinator, _node.Settings), new BucketChanges(_node.RingOwner), () => _node.Ring, _metrics);
+        var gateway = new KeyValueGateway(coordinator, _node.Settings, runtime: runtime);
+        var spaces = new KeySpaces(gateway, new BucketChanges(_node.RingOwner), () => _node.Ring, _metrics);
         _listener = new RespListener(spaces, new RespConnections(max: 1), TestAccounts.Open(), () => []);
     }
 
@@ -122,11 +163,11 @@ public sealed class CountingSpec() : ActorSpec(TestNodes.ConfigOf(TestNodes.Alon
         JsonSerializer.Serialize(
             ((IValueHttpResult)await BucketEndpoints.List(_node.Ring, Rights.All, _listener.Spaces.Counting)).Value);
 
-    private async Task<string> Ask(string command)
+    private async Task<string> Ask(string command, RespSession? session = null)
     {
         var words = command.Split(' ').Select(word => (ReadOnlyMemory<byte>)Encoding.ASCII.GetBytes(word)).ToList();
         var request = new RespRequest(
-            TestAccounts.Session(), _bucket, command.Split(' ')[0], words[1..], default);
+            session ?? TestAccounts.Session(), _bucket, command.Split(' ')[0], words[1..], default);
         var output = new ArrayBufferWriter<byte>();
         RespWriter.Write(output, (await _listener.Commands.Find(request.Name)!.Execute(request)).Reply, RespVersion.Resp2);
         return Encoding.ASCII.GetString(output.WrittenSpan).TrimEnd();
