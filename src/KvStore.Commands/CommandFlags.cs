@@ -56,4 +56,7 @@ internal enum CommandFlags
     /// Under split-brain protection, it runs only where a majority of the key's primaries is.
     /// </summary>
     NeedsMajority = 1 << 14,
+
+    /// <summary>Needs at most the length of a string, so no replica has to copy its bytes.</summary>
+    IgnoresValue = 1 << 15,
 }

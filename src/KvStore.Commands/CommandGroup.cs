@@ -86,6 +86,8 @@ internal sealed class CommandGroup(string group, ObjectType? type)
 
         public override bool ReadsMembers => Flags.HasFlag(CommandFlags.NeedsMembers);
 
+        public override bool IgnoresValue => Flags.HasFlag(CommandFlags.IgnoresValue);
+
         private protected override ObjectType? WorksOn => Type;
 
         private protected override Decision Decide(KeyValue current, CommandContext at)

@@ -24,6 +24,9 @@ internal abstract record KeyCommand : ParsedCommand
     /// </summary>
     public virtual bool ReadsMembers => false;
 
+    /// <inheritdoc cref="CommandFlags.IgnoresValue"/>
+    public virtual bool IgnoresValue => false;
+
     /// <summary>The type that an existing key must have, or null for any type.</summary>
     private protected virtual ObjectType? WorksOn => null;
 

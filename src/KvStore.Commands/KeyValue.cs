@@ -23,6 +23,9 @@ internal readonly record struct KeyValue(bool Exists, ReadOnlyMemory<byte> Bytes
     /// </summary>
     public Members? Members { get; init; }
 
+    /// <summary>The length of a string that was read without its bytes, for <see cref="KeyCommand.IgnoresValue"/>.</summary>
+    public int OmittedBytes { get; init; }
+
     /// <summary>Whether the current batch has replaced the string, and by how much it has incremented it.</summary>
     public ValueHistory History { get; init; }
 

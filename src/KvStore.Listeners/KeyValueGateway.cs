@@ -151,8 +151,13 @@ internal sealed class KeyValueGateway(
         ReservesSentinelChannels = PubSub.ReservesSentinelChannels,
     };
 
-    public ClientProtocol.Get Get(BucketKey key, Quorum? quorum = null, bool isInspection = false) =>
-        new(NextRequest(), key, settings.Timeouts.Request) { Quorum = quorum, IsInspection = isInspection };
+    public ClientProtocol.Get Get(BucketKey key, Quorum? quorum = null, bool isInspection = false, bool ignoresValue = false) =>
+        new(NextRequest(), key, settings.Timeouts.Request)
+        {
+            Quorum = quorum,
+            IsInspection = isInspection,
+            IgnoresValue = ignoresValue,
+        };
 
     /// <summary>Creates a write that replaces the key's content, whatever its type. A null value deletes.</summary>
     public ClientProtocol.Put Put(BucketKey key, ReadOnlyMemory<byte>? value, long expiresAt = 0, bool isRelative = false) =>

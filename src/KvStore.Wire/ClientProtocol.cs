@@ -79,6 +79,9 @@ internal static class ClientProtocol
 
         /// <summary>Whether the read does not count as a use of the key. Only a node's ports set it; it is not sent.</summary>
         public bool IsInspection { get; init; }
+
+        /// <summary>Whether the reply may lack a string's value. Only a node's ports set it; it is not sent.</summary>
+        public bool IgnoresValue { get; init; }
     }
 
     /// <summary>
@@ -139,6 +142,9 @@ internal static class ClientProtocol
 
         /// <inheritdoc cref="RingReply.Time"/>
         public long Time { get; init; }
+
+        /// <summary>The length of the value that was left out because of <see cref="Get.IgnoresValue"/>. It is not sent.</summary>
+        public int OmittedBytes { get; init; }
     }
 
     /// <summary>The result of a write. <paramref name="Dot"/> identifies the write; it is null if no dot was assigned.</summary>

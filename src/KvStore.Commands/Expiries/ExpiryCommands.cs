@@ -19,13 +19,13 @@ internal static class ExpiryCommands
         Generic.OnKey("PEXPIREAT", -3, Stores | Fast | NeedsMajority, "Sets the expiry as a Unix time in milliseconds.",
             arguments => Expire(arguments, ExpiryUnit.MillisecondsSince1970)),
         Generic.OnKey("PERSIST", 2, Stores | Fast | NeedsMajority, "Removes the expiry.", _ => Persist),
-        Generic.OnKey("TTL", 2, Reads | Fast, "Returns the remaining time to live in seconds.",
+        Generic.OnKey("TTL", 2, Reads | Fast | IgnoresValue, "Returns the remaining time to live in seconds.",
             _ => Show(ExpiryUnit.Seconds)) with { Tips = CommandTips.Varies },
-        Generic.OnKey("PTTL", 2, Reads | Fast, "Returns the remaining time to live in milliseconds.",
+        Generic.OnKey("PTTL", 2, Reads | Fast | IgnoresValue, "Returns the remaining time to live in milliseconds.",
             _ => Show(ExpiryUnit.Milliseconds)) with { Tips = CommandTips.Varies },
-        Generic.OnKey("EXPIRETIME", 2, Reads | Fast, "Returns the expiry as a Unix time in seconds.",
+        Generic.OnKey("EXPIRETIME", 2, Reads | Fast | IgnoresValue, "Returns the expiry as a Unix time in seconds.",
             _ => Show(ExpiryUnit.SecondsSince1970)),
-        Generic.OnKey("PEXPIRETIME", 2, Reads | Fast, "Returns the expiry as a Unix time in milliseconds.",
+        Generic.OnKey("PEXPIRETIME", 2, Reads | Fast | IgnoresValue, "Returns the expiry as a Unix time in milliseconds.",
             _ => Show(ExpiryUnit.MillisecondsSince1970)),
     ];
 

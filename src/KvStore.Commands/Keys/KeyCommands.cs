@@ -16,7 +16,7 @@ internal static class KeyCommands
         Removes, (current, _) => new Decision(Change.DeletionOf(current), current.Exists ? Reply.One : Reply.Zero));
 
     private static readonly KeyCommand Exists = Generic.CommandOf(
-        Reads, (current, _) => Decision.Only(current.Exists ? Reply.One : Reply.Zero));
+        Reads | IgnoresValue, (current, _) => Decision.Only(current.Exists ? Reply.One : Reply.Zero));
 
     public static readonly CommandTableEntry[] All =
     [

@@ -20,9 +20,9 @@ internal static class StringCommands
     [
         Values.Define("GET", 2, KeyPositions.One, Reads | Fast, "Returns the value, or the latest sibling if there are several.",
             _ => Get),
-        Values.OnKey("STRLEN", 2, Reads | Fast, "Returns the length of the value in bytes.",
-            _ => (current, _) => Decision.Only(MemberReplies.Of(current.Bytes.Length))),
-        AnyType.OnKey("TYPE", 2, Reads | Fast, "Returns string, hash, list, set, zset, stream or none.",
+        Values.OnKey("STRLEN", 2, Reads | Fast | IgnoresValue, "Returns the length of the value in bytes.",
+            _ => (current, _) => Decision.Only(MemberReplies.Of(current.Bytes.Length + current.OmittedBytes))),
+        AnyType.OnKey("TYPE", 2, Reads | Fast | IgnoresValue, "Returns string, hash, list, set, zset, stream or none.",
             _ => (current, _) => Decision.Only(new Reply.Status(current.Exists ? current.Type.Name() : "none"))),
         AnyType.Define("SET", -3, KeyPositions.One, Stores | Available,
             "Sets the value. With NX, XX, IFEQ, IFNE, IFDEQ, IFDNE, GET or KEEPTTL it is eventual outside strong buckets.",

@@ -45,7 +45,10 @@ internal sealed class EventualKeys(KeyValueGateway gateway, ConflictPolicy polic
         else if (access == AccessMode.Updates || command.ReadsMembers || (access == AccessMode.Writes && AnnouncesNewKeys))
             gateway.Send(key, invocation, new LeaderRequest(caller, command.IsRead), cancelled);
         else if (access == AccessMode.Reads)
-            gateway.Send(gateway.Get(key, quorum: null, isInspection), new ReadRequest(caller, this, command), cancelled);
+        {
+            var get = gateway.Get(key, quorum: null, isInspection, command.IgnoresValue);
+            gateway.Send(get, new ReadRequest(caller, this, command), cancelled);
+        }
         else Write(key, command, caller, cancelled);
     }
 
@@ -81,18 +84,20 @@ internal sealed class EventualKeys(KeyValueGateway gateway, ConflictPolicy polic
         gateway.Send(put, new WriteRequest(caller, decision.Answer), cancelled);
     }
 
-    private Reply Evaluate(KeyCommand read, SiblingSet state, ref ReplyTime time)
+    private Reply Evaluate(KeyCommand read, ClientProtocol.GetDone done, ref ReplyTime time)
     {
         // GET needs no context, which costs more than the command.
         if (ReferenceEquals(read, StringCommands.Get))
         {
             var now = time.UnixMilliseconds ??= gateway.Now;
-            var held = Show(state, now);
+            var held = Show(done.State, now);
             return !held.Exists || held.IsPast(now) ? Reply.None
                 : held.Type == ObjectType.Bytes ? new Reply.Bytes(held.Bytes)
                 : CommandErrors.WrongType;
         }
-        return Evaluate(read, state, gateway.CurrentContext());
+        var at = gateway.CurrentContext();
+        var current = Show(done.State, at.Now);
+        return read.Run(current.Exists ? current with { OmittedBytes = done.OmittedBytes } : current, at).Answer;
     }
 
     private async Task<Outcome<KeyValue>> Read(ClientProtocol.Get get, CancellationToken cancelled)
@@ -114,7 +119,7 @@ internal sealed class EventualKeys(KeyValueGateway gateway, ConflictPolicy polic
     {
         protected override Outcome<Reply> OutcomeOf(IWireMessage? reply, ref ReplyTime time) =>
             reply is ClientProtocol.GetDone { Result: GetResult.Done } done
-                ? keys.Evaluate(command, done.State, ref time)
+                ? keys.Evaluate(command, done, ref time)
                 : Problems.OfRead(reply);
     }
 

@@ -185,6 +185,19 @@ public sealed class ReadRoundSpec
         Assert.Equal(ReadRound.Progress.Differs, round.OnState(0, A, header));
     }
 
+    [Fact]
+    public void A_read_that_needs_no_value_ends_with_equal_headers()
+    {
+        var header = Header(SiblingSet.Empty.Update(VersionVector.Empty, Sibling.OfValue(Dot(B, 1), new byte[100_000])));
+        var round = new ReadRound(A);
+        Assert.True(round.TryAdd(Settled(), Quorum.Default, AllReachable, needsValue: false));
+
+        Assert.DoesNotContain(round.AskedOf(0), node => round.NeedsValueFrom(0, node));
+        Assert.Equal(ReadRound.Progress.Waiting, round.OnState(0, B, header));
+        Assert.Equal(ReadRound.Progress.Agreed, round.OnState(0, A, header));
+        Assert.Equal(100_000, round.StateOf(0).OmittedBytes);
+    }
+
     private static StoredReply Whole(SiblingSet state) => new(BytesOf(state));
 
     private static StoredReply Header(SiblingSet state)

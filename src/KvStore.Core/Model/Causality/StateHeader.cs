@@ -23,15 +23,22 @@ internal static class StateHeader
         !header.IsEmpty && stored.StartsWith(header);
 
     /// <summary>
-    /// Returns the state with an empty value, or null if the header is damaged. Never store, replicate or return the result.
+    /// Returns the state with an empty value, or null if the header is damaged. Never store or replicate the result.
     /// </summary>
     public static SiblingSet? Decode(ReadOnlySpan<byte> header)
     {
         if (header.IsEmpty) return null;
-
-        // The value's length is the last varint, and the one before it ends at a byte without the continuation bit.
-        var fields = header[..^1].LastIndexOfAnyInRange((byte)0, (byte)0x7F) + 1;
-        byte[] withEmptyValue = [.. header[..fields], 0];
+        byte[] withEmptyValue = [.. header[..StartOfLength(header)], 0];
         return SiblingSetCodec.TryRead(withEmptyValue, out var state) ? state : null;
     }
+
+    /// <summary>Returns the length of the value that follows an intact header.</summary>
+    public static int ValueLengthOf(ReadOnlySpan<byte> header)
+    {
+        var last = header[StartOfLength(header)..];
+        return ClockCodec.TryReadVarint(ref last, out var length) ? (int)length : 0;
+    }
+
+    /// <summary>The length is the last varint, and the one before it ends at a byte without the continuation bit.</summary>
+    private static int StartOfLength(ReadOnlySpan<byte> header) => header[..^1].LastIndexOfAnyInRange((byte)0, (byte)0x7F) + 1;
 }

@@ -14,8 +14,8 @@ namespace KvStore.Core.Coordination;
 /// primary confirms. Only the nearest one must send the value. Any other read continues in a <see cref="GetOperation"/>, which
 /// takes over <see cref="AskedOf"/> and <see cref="AgreeingOf"/>. Not thread-safe.
 /// <para>Invariants: (1) a result is the newest state of a whole quorum; (2) while all primaries are healthy, every later read of
-/// a majority includes one that has it; (3) a result is never a header. <c>ReadRoundSpec</c> checks these, and compares the round
-/// with a <see cref="GetOperation"/>.</para>
+/// a majority includes one that has it; (3) a read that needs its value never ends with a header. <c>ReadRoundSpec</c> checks
+/// these, and compares the round with a <see cref="GetOperation"/>.</para>
 /// </summary>
 /// <param name="self">The coordinating node, which is asked first if it is a primary.</param>
 /// <param name="capacity">The expected number of reads.</param>
@@ -51,7 +51,7 @@ internal sealed class ReadRound(NodeId self, int capacity = 1)
         _skipped == 0 ? null : _reads[^1].PreferenceList.Primaries[BitOperations.TrailingZeroCount(_skipped)];
 
     /// <summary>Adds a read under the next number. Returns false, and adds nothing, if too few primaries are healthy.</summary>
-    public bool TryAdd(PreferenceList preferenceList, Quorum quorum, Func<NodeId, bool> isHealthy)
+    public bool TryAdd(PreferenceList preferenceList, Quorum quorum, Func<NodeId, bool> isHealthy, bool needsValue = true)
     {
         var primaries = preferenceList.Primaries;
         var healthy = 0u;
@@ -86,7 +86,7 @@ internal sealed class ReadRound(NodeId self, int capacity = 1)
             PreferenceList = preferenceList,
             Asked = asked,
             Spare = healthy & ~asked,
-            ValueSource = source,
+            ValueSource = needsValue ? source : 0,
             CopiesNeeded = needed > primaries.Length / 2 ? primaries.Length - needed + 1 : 1,
         });
         return true;
@@ -96,7 +96,7 @@ internal sealed class ReadRound(NodeId self, int capacity = 1)
     public bool NeedsValueFrom(int number, NodeId node)
     {
         ref var read = ref At(number);
-        return read.PreferenceList.Primaries[BitOperations.TrailingZeroCount(read.ValueSource)] == node;
+        return read.ValueSource != 0 && read.PreferenceList.Primaries[BitOperations.TrailingZeroCount(read.ValueSource)] == node;
     }
 
     /// <summary>Returns the reads that a node is asked for, or null if there are none.</summary>
@@ -145,7 +145,7 @@ internal sealed class ReadRound(NodeId self, int capacity = 1)
         read.HasIdleReplica |= !isChanging;
         read.Agreeing |= bit;
         if (read.Agreeing != read.Asked) return Progress.Waiting;
-        Invariant.Check(!read.State.IsHeader, "a result has its value");
+        Invariant.Check(!read.State.IsHeader || read.ValueSource == 0, "a result has the value that its read needs");
         return Progress.Agreed;
     }
 
@@ -258,7 +258,9 @@ internal sealed class ReadRound(NodeId self, int capacity = 1)
         /// <summary>The healthy primaries that were not asked at first.</summary>
         public uint Spare;
 
+        /// <summary>None if the read needs no value.</summary>
         public uint ValueSource;
+
         public uint Replied;
         public uint Agreeing;
 

@@ -7,6 +7,9 @@ namespace KvStore.Core.Coordination;
 /// <param name="IsHeader">Whether the bytes are only the <see cref="StateHeader"/>.</param>
 internal readonly record struct StoredReply(ReadOnlyMemory<byte> Bytes, bool IsHeader = false)
 {
+    /// <summary>The length of the value that a header lacks; otherwise 0.</summary>
+    public int OmittedBytes => IsHeader ? StateHeader.ValueLengthOf(Bytes.Span) : 0;
+
     /// <summary>Whether both stand for the same bytes.</summary>
     public bool Matches(in StoredReply other)
     {
@@ -14,7 +17,7 @@ internal readonly record struct StoredReply(ReadOnlyMemory<byte> Bytes, bool IsH
         return IsHeader ? StateHeader.Matches(Bytes.Span, other.Bytes.Span) : StateHeader.Matches(other.Bytes.Span, Bytes.Span);
     }
 
-    /// <summary>Returns null for a damaged record. The state of a header lacks its value, and serves only to compare.</summary>
+    /// <summary>Returns null for a damaged record. The state of a header lacks its value.</summary>
     public SiblingSet? Decode()
     {
         if (IsHeader) return StateHeader.Decode(Bytes.Span);

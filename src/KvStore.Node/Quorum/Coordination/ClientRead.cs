@@ -32,7 +32,8 @@ internal sealed class ClientRead(
     protected override bool PrefersMonotonic => true;
 
     /// <summary>Records a read in the metrics, and returns the reply to its client.</summary>
-    public static IWireMessage Conclude(RequestContext node, ClientProtocol.Get get, GetOutcome outcome, TimeSpan took)
+    public static IWireMessage Conclude(
+        RequestContext node, ClientProtocol.Get get, GetOutcome outcome, TimeSpan took, int omittedBytes = 0)
     {
         node.Requests.OnRead(outcome, took);
         var now = node.Clock.Now;
@@ -40,6 +41,7 @@ internal sealed class ClientRead(
         {
             Context = get.WantsContext ? node.Contexts.Seal(get.Key, CausalContext.At(outcome.State, now)) : default,
             Time = now,
+            OmittedBytes = omittedBytes,
         };
     }
 

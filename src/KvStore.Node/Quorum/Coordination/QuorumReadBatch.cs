@@ -49,8 +49,8 @@ internal sealed class QuorumReadBatch(RequestContext context, RequestCapacity sl
         var recent = context.Sizes.RecentIn(get.Key.Bucket);
         // A replica counts every read of a batch as a use.
         if (recent is not null && get.IsInspection) return false;
-        if (get.Monotonic || get.Budget < context.Timeouts.Hedge || !_round.TryAdd(preferenceList, quorum, isHealthy))
-            return false;
+        if (get.Monotonic || get.Budget < context.Timeouts.Hedge) return false;
+        if (!_round.TryAdd(preferenceList, quorum, isHealthy, needsValue: !get.IgnoresValue)) return false;
         if (recent is not null && _round.SkippedLeader is { } leader) recent.Unseen.Add(leader, get.Key.Key);
         _entries.Add(new Entry(get, quorum, client));
         _keyBytes += get.Key.Key.Memory.Length;
@@ -178,7 +178,8 @@ internal sealed class QuorumReadBatch(RequestContext context, RequestCapacity sl
     {
         try
         {
-            Outbox.Tell(At(number).Client, ClientRead.Conclude(context, get, outcome, took), Self.Host);
+            var reply = ClientRead.Conclude(context, get, outcome, took, _round.StateOf(number).OmittedBytes);
+            Outbox.Tell(At(number).Client, reply, Self.Host);
         }
         catch (Exception failure) when (FailureBoundary.Contains(failure))
         {

@@ -30,6 +30,20 @@ public sealed class KeySpaceSpec : IClassFixture<RespNode>, IDisposable
         Assert.Equal("$5 three", Last("KV.USE db3; GET k"));
     }
 
+    [Theory]
+    [InlineData(100)]
+    [InlineData(16_384)]
+    public void The_metadata_of_a_string_is_the_same_whether_or_not_its_value_is_read(int length)
+    {
+        var value = new string('x', length);
+        Assert.Equal("+OK", Last($"SET k {value} EXAT 4000000000"));
+        Assert.Equal(
+            [$":{length}", ":1", "+string", ":4000000000", $"${length} {value}"],
+            ((string[])["STRLEN", "EXISTS", "TYPE", "EXPIRETIME", "GET"]).Select(command => Last($"{command} k")));
+        Assert.Equal("+OK", Last($"SET k {value} PXAT 5"));
+        Assert.Equal(":0", Last("STRLEN k"));
+    }
+
     [Fact]
     public void FLUSHDB_empties_one_and_FLUSHALL_all_but_no_other_bucket()
     {
