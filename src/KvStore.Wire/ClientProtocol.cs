@@ -143,7 +143,7 @@ internal static class ClientProtocol
         /// <inheritdoc cref="RingReply.Time"/>
         public long Time { get; init; }
 
-        /// <summary>The length of the value that was left out because of <see cref="Get.IgnoresValue"/>. It is not sent.</summary>
+        /// <summary>The length of a value that <see cref="Get.IgnoresValue"/> has left out. It is not sent.</summary>
         public int OmittedBytes { get; init; }
     }
 

@@ -91,6 +91,11 @@ internal static class ReplicaProtocol
         /// The replica accepts it only if they cover its own.
         /// </summary>
         public ImmutableArray<VersionVector> ReadClocks { get; init; } = [];
+
+        /// <summary>
+        /// Whether the state's value was left out, because the change has kept it. Only in a conditional store of one key.
+        /// </summary>
+        public bool LacksValue { get; init; }
     }
 
     /// <summary>

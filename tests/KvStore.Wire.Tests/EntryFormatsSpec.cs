@@ -19,11 +19,11 @@ public sealed class EntryFormatsSpec
         [
             Store with { Answers = [new(new RequestId(1, 2), new byte[3])] }, Store with { Others = [Other] },
             Store with { OnlyRemoves = true }, Store with { Term = Term.None, ReadClocks = [VersionVector.Empty] }, Store,
-            Store with { Epoch = RingEpoch.First },
+            Store with { Epoch = RingEpoch.First }, Store with { ReadClocks = [Store.Set.Context], LacksValue = true },
         ];
         var decoded = Assert.IsType<StoreKeys>(RoundTrip(new StoreKeys(stores)));
         Assert.Equal(stores.Select(WireCodec.EncodeNumbered), decoded.Entries.Select(WireCodec.EncodeNumbered));
-        Assert.True(typeof(StoreReplica).GetProperties().Length == 11, "Add the new field here and to EntryFormats.WriteStores.");
+        Assert.True(typeof(StoreReplica).GetProperties().Length == 12, "Add the new field here and to EntryFormats.WriteStores.");
     }
 
     [Fact]
@@ -61,6 +61,7 @@ public sealed class EntryFormatsSpec
             new EntryReplies(Node, [new(0, new EntryReplies(Node, [new(0, stored)]))]),
             Store with { Others = [Other], ReadClocks = [VersionVector.Empty] },
             Store with { ReadClocks = [VersionVector.Empty, VersionVector.Empty] },
+            Store with { Others = [Other], ReadClocks = [VersionVector.Empty, VersionVector.Empty], LacksValue = true },
         ];
         Assert.All(invalid, message => Assert.Throws<WireFormatException>(() => RoundTrip(message)));
     }

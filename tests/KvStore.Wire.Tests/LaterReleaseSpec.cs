@@ -32,7 +32,7 @@ public sealed class LaterReleaseSpec
         // A release that appends a field also writes the empty fields before it, which this release omits.
         var omitted = new byte[message switch
         {
-            ReplicaProtocol.StoreReplica store => (store.Term.IsNone ? 1 + NodeId.Size : 0) + 1,
+            ReplicaProtocol.StoreReplica store => (store.Term.IsNone ? 1 + NodeId.Size : 0) + 2,
             ReplicaProtocol.ReadReplica read => (read.Term.IsNone ? 1 + NodeId.Size : 0) + 4,
             ClientProtocol.RunCommand or ClientProtocol.StrongKeyRequest or ClientProtocol.Put => 2,
             ReplicaProtocol.ReplicaRefused or LeaderProtocol.TermPromised => 1,

@@ -75,7 +75,7 @@ internal static class EntryFormats
         {
             var isOverwrite = store.ReadClocks is [var clock] && clock.Equals(store.Set.Context);
             if (store is not { FallbackFor: null, Answers.IsEmpty: true, Others.IsEmpty: true, OnlyRemoves: false }
-                || !(store.ReadClocks.IsEmpty || isOverwrite))
+                || store.LacksValue || !(store.ReadClocks.IsEmpty || isOverwrite))
             {
                 writer.Byte(WholeStore);
                 writer.Enclosed(store, ReplicaFormats.WriteStore);

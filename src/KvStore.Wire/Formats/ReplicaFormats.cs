@@ -226,6 +226,7 @@ internal static class ReplicaFormats
         writer.Flag(message.OnlyRemoves);
         if (!message.Term.IsNone || !message.ReadClocks.IsEmpty) writer.Term(message.Term);
         if (!message.ReadClocks.IsEmpty) writer.List(message.ReadClocks, static (target, clock) => target.Vector(clock));
+        if (message.LacksValue) writer.Flag(true);
     }
 
     public static ReplicaProtocol.StoreReplica ReadStore(ref WireReader reader)
@@ -240,9 +241,13 @@ internal static class ReplicaFormats
         var clocks = reader.HasMore ? reader.List(1 + others.Length, 1, static (ref WireReader source) => source.Vector()) : [];
         if (!clocks.IsEmpty && clocks.Length <= others.Length)
             throw new WireFormatException("A conditional store needs a clock for each key.");
+        var lacksValue = reader.HasMore && reader.Flag();
+        if (lacksValue && (clocks.IsEmpty || !others.IsEmpty))
+            throw new WireFormatException("Only a conditional store of one key can lack its value.");
         return new(epoch, partition, key, state, fallbackFor, budget)
         {
             Answers = answers, Others = others, OnlyRemoves = onlyRemoves, Term = term, ReadClocks = clocks,
+            LacksValue = lacksValue,
         };
     }
 

@@ -19,7 +19,7 @@ internal sealed class SweepResults
         MeasureAt(10 * size, target, meter, filter);
     }
 
-    /// <summary>Prints the cases of all other targets beside the baseline's, worst gap first. Refused ones precede them.</summary>
+    /// <summary>Prints the other targets' cases beside the baseline's: refused ones, and then the worst gap first.</summary>
     public void Print(string baseline, string ordinaryTarget)
     {
         var ordinary = GapOf(_rows[(ordinaryTarget, RedisCases.Set)]);

@@ -142,6 +142,48 @@ public sealed class ConditionalChangeSpec
         Assert.Equal(remembered, queues.Count);
     }
 
+    [Fact]
+    public void A_new_expiry_travels_without_its_value_and_is_stored_with_it()
+    {
+        var (before, after) = Touched();
+        Store(_peer, KeyOf(0), before);
+
+        Assert.True(_peer.IsAcknowledged(OfferWithoutValue(after, before.Context)));
+
+        var stored = _peer.Of<ReplicaEffect.Store>()[^1].Set;
+        Assert.True(stored.StateEquals(after));
+        Assert.Equal(after.Siblings[0].Value.ToArray(), stored.Siblings[0].Value.ToArray());
+        Assert.Equal(after.Siblings[0].ExpiresAt, stored.Siblings[0].ExpiresAt);
+        Assert.Equal(after.Siblings[0].TouchedAt, stored.Siblings[0].TouchedAt);
+    }
+
+    [Fact]
+    public void A_primary_that_lacks_the_omitted_value_refuses_the_change()
+    {
+        var (before, after) = Touched();
+        Store(_peer, KeyOf(0), Single(B, 1));
+        AssertRefuses(_peer, () => OfferWithoutValue(after, before.Context));
+    }
+
+    [Fact]
+    public void A_new_value_is_never_omitted() => Assert.Null(KeptValue.Omit(Touched().Before, Single(B, 1).Context));
+
+    private static (SiblingSet Before, SiblingSet After) Touched()
+    {
+        var before = SiblingSet.Empty.Update(VersionVector.Empty, Sibling.OfValue(Dot(B, 2), "value"u8.ToArray()));
+        return (before, Touches.Apply(before, Single(B, 3).Context, expiresAt: 5_000_000, new HybridTimestamp(9), expiryTime: 0));
+    }
+
+    private CallId OfferWithoutValue(SiblingSet changed, VersionVector readClock)
+    {
+        var sent = KeptValue.Omit(changed, readClock)!;
+        Assert.Equal(0, sent.ValueBytes());
+        var from = new Replicated(First, []) { ReadClocks = [readClock], LacksValue = true };
+        var merge = _peer.Step(call => _peer.Replica.OnMerge(call, Epoch, KeyOf(0), sent, null, _peer.Now, _peer.Effects, from));
+        _peer.CompleteStores();
+        return merge;
+    }
+
     private static void AssertRefuses(ReplicaInTerm replica, Func<CallId> call)
     {
         var stores = replica.Of<ReplicaEffect.Store>().Count;

@@ -24,7 +24,12 @@ public sealed class Sibling
     }
 
     private Sibling(Sibling source)
-        : this(source.Dot, source.Value, source.IsTombstone) =>
+        : this(source, source.Value)
+    {
+    }
+
+    private Sibling(Sibling source, ReadOnlyMemory<byte> value)
+        : this(source.Dot, value, source.IsTombstone) =>
         (Request, Timestamp, ExpiresAt, TouchedAt, Part) =
             (source.Request, source.Timestamp, source.ExpiresAt, source.TouchedAt, source.Part);
 
@@ -121,6 +126,8 @@ public sealed class Sibling
         new(this) { ExpiresAt = expiresAt, TouchedAt = touchedAt };
 
     internal Sibling WithoutRequest() => Request.IsNone ? this : new(this) { Request = default };
+
+    internal Sibling WithValue(ReadOnlyMemory<byte> value) => new(this, value);
 
     internal Sibling WithoutValue() => Value.IsEmpty ? this : OfValue(Dot, default).With(Request, Timestamp, ExpiresAt);
 

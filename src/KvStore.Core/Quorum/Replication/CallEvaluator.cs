@@ -112,7 +112,10 @@ internal sealed class CallEvaluator(ReplicaState state, KeyQueues queues, Client
                     return Refuse(call, Refusal.ConditionFailed, effects);
                 if (!state.Reserved.IsEmpty && Bypasses(call, pending.Key, next))
                     return Refuse(call, Refusal.Reserved, effects);
-                next = Merge(pending.Key, next, call.Set!, call.SeenBySender, time);
+                var incoming = call.LacksValue ? KeptValue.Restore(call.Set!, next) : call.Set;
+                if (incoming is null)
+                    return Refuse(call, Refusal.ConditionFailed, effects);
+                next = Merge(pending.Key, next, incoming, call.SeenBySender, time);
                 return true;
             case CallKind.Coordinate:
                 if (call.Write is not null && !state.ReservationsOf(pending.Key).IsEmpty)

@@ -237,6 +237,7 @@ internal sealed class Replica
         {
             merge.Replies = leader.Replies;
             merge.ReadClocks = leader.ReadClocks;
+            merge.LacksValue = leader.LacksValue;
         }
 
         var isTermAdmitted = AdmitTerm(merge, effects);

@@ -101,6 +101,9 @@ internal sealed class ReplicaCall(CallId id, CallKind kind, RingEpoch epoch)
     /// <summary>Whether the call was already waiting at the previous slow-fetch notification.</summary>
     public bool HasWaited { get; set; }
 
+    /// <inheritdoc cref="Replicated.LacksValue"/>
+    public bool LacksValue { get; set; }
+
     private RareFields Rare => _rare ??= new RareFields();
 
     /// <summary>Resets everything but the id, kind and epoch, so that an ended call can be reused.</summary>
@@ -109,6 +112,7 @@ internal sealed class ReplicaCall(CallId id, CallKind kind, RingEpoch epoch)
         (_rare, Write, Batch, Set, Keys) = (null, null, null, null, null);
         (Term, Result, Replies, ReadClocks) = (default, default, [], default);
         (_headOfQueues, IfRetired, HasWaited) = (0, false, false);
+        LacksValue = false;
     }
 
     /// <summary>Returns the call's incoming state with this number for one of its keys; null past the last.</summary>

@@ -16,6 +16,9 @@ internal readonly record struct Replicated(Term Term, ImmutableArray<CachedReply
     /// </summary>
     public ImmutableArray<VersionVector> ReadClocks { get; init; }
 
+    /// <summary>Whether the replica must complete the state from its own copy: see <see cref="KeptValue"/>.</summary>
+    public bool LacksValue { get; init; }
+
     /// <summary>Whether the change may use the reserve of a full disk, as a removal or the end of a transaction.</summary>
     public bool UsesReserve { get; init; }
 }

@@ -8,6 +8,8 @@ using KvStore.Core.Elections;
 using KvStore.Core.Identity;
 using KvStore.Core.Leaders;
 using KvStore.Core.Placement;
+using KvStore.Core.Replication;
+using KvStore.Core.RollingUpgrade;
 using KvStore.Core.Transactions;
 using KvStore.Node.Actors;
 using KvStore.Node.Addresses;
@@ -141,8 +143,11 @@ internal sealed class QuorumBatch : WriteDriver
         // One acceptance decides. After it, every node gets an ordinary merge.
         var (states, clocks) =
             _batch.IsConditional && !IsAccepted ? _batch.ToConditionalChange() : new ConditionalChange(_batch.States, []);
-        return new(epoch, PreferenceList.Partition, states[0].Key, states[0].Set, fallbackFor, Remaining)
+        var mayOmitValue = clocks.Length == 1 && fallbackFor is null && Version7.OmitsKeptValues(Node.Ring.Level);
+        var withoutValue = mayOmitValue ? KeptValue.Omit(states[0].Set, clocks[0]) : null;
+        return new(epoch, PreferenceList.Partition, states[0].Key, withoutValue ?? states[0].Set, fallbackFor, Remaining)
         {
+            LacksValue = withoutValue is not null,
             Answers = _batch.Answers,
             Others = states[1..],
             ReadClocks = clocks,

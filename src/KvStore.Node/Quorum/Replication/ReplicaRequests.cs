@@ -109,7 +109,12 @@ internal sealed class ReplicaRequests(ReplicaContext context, ReplicaComponents 
         var isAdmitted = gate.AdmitWrite(m, from);
         if (!isAdmitted) return;
         var call = parts.Calls.Add(from);
-        var origin = new Replicated(m.Term, m.Answers) { ReadClocks = m.ReadClocks, UsesReserve = m.OnlyRemoves };
+        var origin = new Replicated(m.Term, m.Answers)
+        {
+            ReadClocks = m.ReadClocks,
+            LacksValue = m.LacksValue,
+            UsesReserve = m.OnlyRemoves,
+        };
         if (m.Others.IsEmpty) Replica.OnMerge(call, Renewed(m.Epoch), m.Key, m.Set, m.FallbackFor, Now, Effects, origin);
         else
             Replica.OnMergeMultiKey(
