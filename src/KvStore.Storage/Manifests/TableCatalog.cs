@@ -168,6 +168,9 @@ internal sealed class TableCatalog : IDisposable
     private void DeleteTable(FileNumber number)
     {
         _context.TableCache.Evict(number);
+
+        // Compactions replace tables all the time. Their blocks would fill the whole cache, however small the data is.
+        _context.Blocks?.Remove(number.Value);
         _context.Damage.Remove(number);
         _context.DeleteUnlisted(FileNames.Table(number));
         _context.Retention.OnTableDeleted(number);

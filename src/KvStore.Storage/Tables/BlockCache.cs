@@ -63,6 +63,13 @@ public sealed unsafe class BlockCache : IDisposable
             shard.Reserve(bytes / _shards.Length);
     }
 
+    /// <summary>Frees the unpinned blocks of a file. It looks at every slot.</summary>
+    internal void Remove(ulong file)
+    {
+        foreach (BlockCacheShard shard in _shards)
+            shard.Remove(file);
+    }
+
     /// <summary>Counts a block that must be read from its file.</summary>
     internal void NoteMiss() => _misses++;
 

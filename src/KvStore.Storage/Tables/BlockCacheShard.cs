@@ -104,6 +104,16 @@ internal sealed unsafe class BlockCacheShard
         }
     }
 
+    public void Remove(ulong file)
+    {
+        lock (_lock)
+        {
+            for (uint index = 0; index < _bucketCount * SlotsPerBucket; index++)
+                if (_tags[index] != 0 && _slots[index].File == file)
+                    TryEvict(index);
+        }
+    }
+
     /// <summary>Frees everything, unless something is pinned.</summary>
     /// <returns>The number of pinned blocks.</returns>
     public int Free()

@@ -32,6 +32,20 @@ public sealed class DeadRangeSpec : IDisposable
         _scheduler.Dispose();
     }
 
+    [Fact]
+    public void The_blocks_of_a_replaced_table_leave_the_cache()
+    {
+        Assert.NotNull(_store.Get(KeyOf(0)));
+        Assert.NotEqual(0, _store.Statistics().BlockCacheBytes);
+        _store.Delete(KeyOf(0));
+        _store.Flush();
+
+        _store.Compact();
+        _scheduler.RunAll();
+
+        Assert.Equal(0, _store.Statistics().BlockCacheBytes);
+    }
+
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
