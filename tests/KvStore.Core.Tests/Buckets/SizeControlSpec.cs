@@ -50,6 +50,20 @@ public sealed class SizeControlSpec
     }
 
     [Fact]
+    public void A_count_that_has_overtaken_a_burst_is_repeated_within_a_second()
+    {
+        _use.OnWrite(Key.Of("large"), 2 * Limit);
+        Assert.True(_control.TryBeginCount(SizeControl.Tick, nodes: 3));
+        _control.OnCounted(0, default, SizeControl.Tick);
+
+        Assert.True(_control.TryBeginCount(now: 1000, nodes: 3));
+        _control.OnCounted(0, default, now: 1000);
+        Assert.True(_control.TryBeginCount(now: 2000, nodes: 3));
+        _control.OnCounted(0, default, now: 2000);
+        Assert.False(_control.TryBeginCount(now: 3000, nodes: 3));
+    }
+
+    [Fact]
     public void An_idle_bucket_is_rarely_counted_and_a_burst_at_once()
     {
         Assert.True(_control.TryBeginCount(now: 0, nodes: 3));

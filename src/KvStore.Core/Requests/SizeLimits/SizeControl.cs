@@ -27,6 +27,7 @@ internal sealed class SizeControl(BucketUse use)
 
     private long? _countedAt, _behindSince;
     private long _writtenAtCount, _freedSinceCount, _completeAt;
+    private long _recountUntil = long.MinValue;
     private long _counts;
     private bool _isCounted;
     private double _fraction, _fruitlessLaps;
@@ -51,11 +52,15 @@ internal sealed class SizeControl(BucketUse use)
         // Nodes learn of a lower limit at different ticks. A late one counts after the others have evicted, and so takes too
         // small a share. All of them therefore count again soon.
         mayCross |= _counts == 1 && _freedSinceCount > 0;
+        mayCross |= _countedAt < _recountUntil;
         var period = mayCross && written >= Burst * Limit && use.WhyFull is null ? Tick
             : mayCross || !_isCounted ? BusyPeriod
             : written > 0 || use.Bytes > (use.Bucket.Evicts ? 0 : NearlyFull * Limit) ? UsualPeriod
             : IdlePeriod;
         if (now / period == _countedAt / period) return false;
+
+        // This count can overtake the writes that have caused it, while they are still being stored.
+        if (mayCross && written >= Burst * Limit) _recountUntil = now + BusyPeriod;
         (_countedAt, _writtenAtCount, _freedSinceCount, _isCounted) = (now, use.Written, 0, false);
         _counts++;
         return true;
