@@ -138,6 +138,25 @@ public sealed class CommandsSpec(ThreeNodes nodes) : SharedClusterSpec(nodes)
         Assert.Equal(before, (await Done("ring")).Output);
     }
 
+    [Fact]
+    public async Task A_change_that_is_staged_at_another_local_node_is_planned_and_discarded_there()
+    {
+        using var ring = JsonDocument.Parse((await Done("ring", "--json")).Output);
+        var id = ring.RootElement.GetProperty("members")[0].GetProperty("node_id").GetString()!;
+        string[] atSecond = ["--node", $"127.0.0.1:{Cluster.HttpPort(2)}"];
+        Assert.Equal(0, (await Programs.Kv(["leave", id, .. atSecond])).ExitCode);
+        try
+        {
+            await Done("plan");
+            await Done("clear");
+            Assert.Equal(1, (await Programs.Kv(["plan", .. atSecond])).ExitCode);
+        }
+        finally
+        {
+            await Programs.Kv(["clear", .. atSecond]);
+        }
+    }
+
     [Theory]
     [InlineData(2, "names no node here; nothing was done", "leave", "nobody")]
     [InlineData(2, "A key has 1 to 2048 bytes", "get", "")]

@@ -14,9 +14,15 @@ internal static class RingSubcommands
         Plan(),
         Commit(),
         HttpVerb.Create("cancel", "Cancel a ring change whose new primaries are not serving requests yet.", Cancel),
-        HttpVerb.Create("clear", "Discard the staged changes.", context =>
-            HttpVerb.Do(context, HttpMethod.Post, "/v1/ring/clear", _ => "nothing is staged any more")),
+        HttpVerb.Create("clear", "Discard the staged changes.", Clear),
     ];
+
+    private static async Task<int> Clear(VerbContext context)
+    {
+        using var endpoint = await context.Cluster.StagingNode(context.Cancelled);
+        var answer = await endpoint.Send(HttpMethod.Post, "/v1/ring/clear", context.Cancelled);
+        return HttpVerb.Say(context, answer, _ => "nothing is staged any more");
+    }
 
     private static Command Ring()
     {
@@ -38,21 +44,17 @@ internal static class RingSubcommands
         var moves = new Option<bool>("--moves") { Description = "list every partition that moves" };
         return HttpVerb.Create("plan", "Show what the staged changes would move, and whether data is at risk.", async context =>
         {
-            var (endpoint, _) = await context.Cluster.AnyNode(context.Cancelled);
-            using (endpoint)
+            using var endpoint = await context.Cluster.StagingNode(context.Cancelled);
+            var plan = await endpoint.Get("/v1/ring/plan", context.Cancelled);
+            if (context.WantsJson)
             {
-                var plan = await endpoint.Get("/v1/ring/plan", context.Cancelled);
-                if (context.WantsJson)
-                {
-                    Json.Write(plan);
-                    return ExitCode.Done;
-                }
-                WritePlan(context, plan, context.Parsed.GetValue(moves));
-                foreach (var remark in LostAndNotReplaced(
-                    await endpoint.Get("/v1/ring", context.Cancelled), context.Cluster.NameOf))
-                    HttpVerb.Remark(remark);
+                Json.Write(plan);
                 return ExitCode.Done;
             }
+            WritePlan(context, plan, context.Parsed.GetValue(moves));
+            foreach (var remark in LostAndNotReplaced(await endpoint.Get("/v1/ring", context.Cancelled), context.Cluster.NameOf))
+                HttpVerb.Remark(remark);
+            return ExitCode.Done;
         }, moves);
     }
 
@@ -78,8 +80,8 @@ internal static class RingSubcommands
         var wait = new Option<bool>("--wait") { Description = "wait until everything has moved" };
         return HttpVerb.Create("commit", "Start the change that kv plan has shown.", async context =>
         {
-            var (endpoint, _) = await context.Cluster.AnyNode(context.Cancelled);
-            using (endpoint) return await Commit(context, endpoint, context.Parsed.GetValue(risk), context.Parsed.GetValue(wait));
+            using var endpoint = await context.Cluster.StagingNode(context.Cancelled);
+            return await Commit(context, endpoint, context.Parsed.GetValue(risk), context.Parsed.GetValue(wait));
         }, risk, wait);
     }
 

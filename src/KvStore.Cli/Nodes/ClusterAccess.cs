@@ -79,6 +79,25 @@ internal sealed class ClusterAccess
             + $"{Installation.Kv} status shows more, {Installation.Kv} up starts them.");
     }
 
+    /// <summary>
+    /// Like <see cref="AnyNode"/>, but prefers a local node that has staged changes. The first node may have been down when they
+    /// were staged.
+    /// </summary>
+    public async Task<NodeHttpClient> StagingNode(CancellationToken cancelled)
+    {
+        var (first, _) = await AnyNode(cancelled);
+        if (Layout is null) return first;
+        var cutOff = CutOffSites();
+        foreach (var node in Nodes.Where(node => !cutOff.Contains(node.Local?.Site)))
+        {
+            var ring = await Ask(node, HttpMethod.Get, "/v1/ring", cancelled);
+            if (ring?.Items("staged").Any() != true) continue;
+            first.Dispose();
+            return ClientOf(node);
+        }
+        return first;
+    }
+
     /// <summary>Limits <see cref="Covered"/> to the first node that responds.</summary>
     public async Task CoverOneNode(CancellationToken cancelled)
     {
