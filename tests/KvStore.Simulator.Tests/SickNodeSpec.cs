@@ -1,3 +1,4 @@
+using KvStore.Core.Calls;
 using KvStore.Core.Health;
 using KvStore.Simulator.Scenarios;
 using KvStore.Simulator.Worlds;
@@ -54,6 +55,31 @@ public sealed class SickNodeSpec
             Assert.Equal([reason, SlowReason.None, SlowReason.None], ids.Select(cluster.Node(1)!.SlowReasonOf));
             Assert.Equal([reason, SlowReason.None, SlowReason.None], ids.Select(cluster.Node(2)!.SlowReasonOf));
             await running;
+        });
+
+    [Theory]
+    [Trait("Run", "Release")]
+    [InlineData(1)]
+    [InlineData(2)]
+    [InlineData(3)]
+    public void Nodes_that_pause_in_turn_leave_no_outcome_unknown(int seed) =>
+        Run(nodes: 3, seed, settings: "", async (world, cluster, load) =>
+        {
+            await load.RunUntil(world.Delay(2 * Second), [0, 1, 2]);
+            await load.RunUntil(Task.WhenAll(Enumerable.Range(0, 3).Select(PauseOften)), [0, 1, 2]);
+            await load.Check();
+            Assert.Empty(load.Violations);
+            var unknown = load.History.Where(attempt => attempt.Result == RequestResult.Unknown).ToList();
+            Assert.True(unknown.Count == 0, $"{unknown.Count} of {load.History.Count}: {string.Join('\n', unknown.Take(12))}");
+
+            async Task PauseOften(int node)
+            {
+                for (var i = 0; i < 4; i++)
+                {
+                    await world.Delay(world.Random.Between(Second / 2, 6 * Second));
+                    await Sickness.Named("frozen").Inflict(world, cluster, node, world.Random.Between(Second / 3, Second));
+                }
+            }
         });
 
     [Fact]

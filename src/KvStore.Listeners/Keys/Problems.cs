@@ -136,7 +136,8 @@ internal static class Problems
         CommandFailure.OverBudget =>
             $"an atomic operation can read at most {BatchLimits.MaxRead} bytes of values and write "
             + $"{BatchLimits.MaxWrittenBytes}",
-        CommandFailure.Forgotten => "the connection broke while the command was in flight, and no node has a record of it",
+        CommandFailure.Forgotten =>
+            "the command was repeated after a timeout or a change of leader, and no node could tell what had become of it",
         _ => throw new UnreachableException(),
     };
 

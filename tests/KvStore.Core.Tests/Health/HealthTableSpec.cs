@@ -17,6 +17,7 @@ public sealed class HealthTableSpec
     private readonly List<Peer> _peers;
     private readonly HashSet<NodeId> _everSlow = [];
     private StorageHealth _own;
+    private bool _clientsWait;
     private TimeSpan _now = TimeSpan.FromMinutes(1);
 
     public HealthTableSpec() => _peers = [_b, _c];
@@ -159,6 +160,20 @@ public sealed class HealthTableSpec
         _b.RoundTrip = _c.RoundTrip = TimeSpan.FromMilliseconds(1);
         Run(seconds: 1);
         _b.IsFrozen = true;
+        Run(pause);
+        Assert.Equal(isSlow, _everSlow.Contains(B));
+    }
+
+    [Theory]
+    [InlineData(true, 0.8, false)]
+    [InlineData(true, 1.6, true)]
+    [InlineData(false, 0.35, true)]
+    public void A_longer_pause_is_tolerated_only_if_clients_were_waiting_before_it(bool wereWaiting, double pause, bool isSlow)
+    {
+        _clientsWait = wereWaiting;
+        RunWithOverdueRequests();
+        _b.IsFrozen = true;
+        _clientsWait = true;
         Run(pause);
         Assert.Equal(isSlow, _everSlow.Contains(B));
     }
@@ -355,6 +370,7 @@ public sealed class HealthTableSpec
                 _table.OnProbeReply(peer.Node, peer.Unanswered.Dequeue(), peer.Storage, sentAt + peer.RoundTrip);
         }
         List<NodeId> probes = [];
+        if (_clientsWait) _table.OnOverload(_now);
         _table.OnTick(_own, [.. _peers.Select(peer => peer.ActivityAt(_now))], _now, probes);
         foreach (var peer in _peers.Where(peer => probes.Contains(peer.Node)))
         {

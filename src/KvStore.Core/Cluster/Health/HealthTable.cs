@@ -24,11 +24,15 @@ internal sealed class HealthTable(NodeId self, TimeSpan slowAfter)
     /// <summary>With more peers in other sites, each is measured less often.</summary>
     private const int MeasuredPerInterval = 8;
 
+    /// <summary>An overload has ended once no client has waited for this many ticks.</summary>
+    private const int OverloadTicks = 80;
+
     private readonly NodeHealth _own = new(process: 0, slowAfter);
     private readonly Dictionary<NodeId, NodeHealth> _peers = [];
     private readonly Dictionary<NodeId, TimeSpan> _reachedAt = [];
     private readonly List<NodeHealth> _reachable = [];
     private TimeSpan _tickedAt, _reportedUntil;
+    private TimeSpan _overloadedSince, _overloadedUntil;
     private bool _hasNewDistance;
 
     /// <summary>The slow nodes. The instance is replaced when they change. It may include unreachable nodes.</summary>
@@ -110,6 +114,13 @@ internal sealed class HealthTable(NodeId self, TimeSpan slowAfter)
     /// <inheritdoc cref="NodeHealth.IsLost"/>
     public bool IsLost(NodeId peer, TimeSpan now) => _peers.GetValueOrDefault(peer)?.IsLost(now) == true;
 
+    /// <summary>Records that clients are waiting for admission.</summary>
+    public void OnOverload(TimeSpan now)
+    {
+        if (now >= _overloadedUntil) _overloadedSince = now;
+        _overloadedUntil = now + (OverloadTicks * TickInterval);
+    }
+
     /// <summary>To a slow node, all others may seem to lag.</summary>
     public void OnLagReport(NodeId from, TimeSpan now)
     {
@@ -183,7 +194,8 @@ internal sealed class HealthTable(NodeId self, TimeSpan slowAfter)
         if (!health.IsWatched(now)) return;
         var others = _reachable.FindAll(other => other != health);
         if (others.Count == 0) others.Add(_own);
-        health.Judge(HealthBaseline.Of(others), now);
+        var overloadedFor = now < _overloadedUntil ? now - _overloadedSince : TimeSpan.Zero;
+        health.Judge(HealthBaseline.Of(others), overloadedFor, now);
     }
 
     private void Publish(NodeId node, SlowReason reason)

@@ -22,6 +22,12 @@ internal sealed class NodeHealth(ulong process, TimeSpan slowAfter)
     /// <summary>How many times worse than the other nodes a node must be, so that a general overload marks no node.</summary>
     private const int OutlierFactor = 4;
 
+    /// <summary>
+    /// How many times longer a pause may be while clients already wait for admission. A failover would then add elections and
+    /// repeated requests to the overload.
+    /// </summary>
+    private const int OverloadFactor = 6;
+
     /// <summary>The normal round trip is the shortest of the current and the previous period of this length.</summary>
     private static readonly TimeSpan RoundTripPeriod = TimeSpan.FromMinutes(5);
 
@@ -182,18 +188,26 @@ internal sealed class NodeHealth(ulong process, TimeSpan slowAfter)
     }
 
     /// <summary>Updates the verdict.</summary>
-    public void Judge(in HealthBaseline others, TimeSpan now)
+    /// <param name="others">The nodes with which it is compared.</param>
+    /// <param name="overloadedFor">The time for which this node's clients have been waiting for admission.</param>
+    /// <param name="now">The monotonic clock.</param>
+    public void Judge(in HealthBaseline others, TimeSpan overloadedFor, TimeSpan now)
     {
+        // A silent node makes clients wait too. Only an overload that began before its delay excuses it.
+        var isBusy = Reason == SlowReason.None && overloadedFor > _delay + slowAfter;
+        var delay = isBusy && _delay < OverloadFactor * slowAfter ? TimeSpan.Zero : _delay;
+        var lateShare = isBusy ? Math.Min(LateShare, 2 * UsualLateShare) : LateShare;
+
         // A slow node must do clearly better than the limits to recover.
         var limit = Reason == SlowReason.None ? 1 : 0.5;
         // An overload stretches every pause, such as a garbage collection.
         var maxDelay = (slowAfter * (1 + others.UsualLateShare)) + RoundTrip;
         var maxLateShare = (limit * MaxLateShare) + (2 * Math.Max(others.LateShare, others.UsualLateShare));
         var isBad = Storage.IsFull || Storage.IsDamaged
-            || (_delay >= limit * maxDelay && _delay >= OutlierFactor * others.PeakDelay)
+            || (delay >= limit * maxDelay && delay >= OutlierFactor * others.PeakDelay)
             // On the minority side of a network partition, most nodes are silent.
-            || (_delay >= 3 * (slowAfter + RoundTrip) && _delay >= OutlierFactor * others.FastestReply)
-            || (LateShare >= maxLateShare && LateShare >= OutlierFactor * others.LateShare);
+            || (delay >= 3 * (slowAfter + RoundTrip) && delay >= OutlierFactor * others.FastestReply)
+            || (lateShare >= maxLateShare && lateShare >= OutlierFactor * others.LateShare);
         if (isBad)
         {
             if (Reason == SlowReason.None)

@@ -97,8 +97,10 @@ internal sealed class HealthActor : ReceiveActor, IWithTimers
         if (_table.Slow != _current.Slow) Publish();
         var transit = _node.Ring.Value is { } current ? Transit.Of(current, distances, _isHealthy) : default;
         (_current.IsCutOff, _current.Transit) = (_table.IsCutOff, transit);
-        (_table.IsLoaded, var seesLag) = _onLag(_table.Lag with { Transit = transit });
-        if (seesLag && _node.Ring.Value is not null) ReportLag();
+        var pressure = _onLag(_table.Lag with { Transit = transit });
+        _table.IsLoaded = pressure.IsLoaded;
+        if (pressure.HasQueue) _table.OnOverload(now);
+        if (pressure.SeesLag && _node.Ring.Value is not null) ReportLag();
         _isIdle = _table.IsIdle;
         var whenIdle = distances.IsEmpty ? _node.Settings.Timeouts.GossipInterval : _table.MeasureEvery;
         Timers.StartSingleTimer(Tick.Instance, Tick.Instance, _isIdle ? whenIdle : _table.TickInterval);

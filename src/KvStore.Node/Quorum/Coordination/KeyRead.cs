@@ -20,7 +20,8 @@ namespace KvStore.Node.Coordination;
 /// by a <see cref="CommandReadPhase"/>.
 /// <para>
 /// After a failover, R replies may not settle whether a repeated command has run (<see cref="EarlierAttempts"/>). The read then
-/// waits briefly for the other healthy primaries, as it does for <see cref="CommandBatch.ReadsAllPrimaries"/>.
+/// waits for the other primaries, even slow ones, because the outcome would otherwise be unknown. For
+/// <see cref="CommandBatch.ReadsAllPrimaries"/>, it waits briefly, and only for healthy ones.
 /// </para>
 /// </summary>
 internal sealed class KeyRead(
@@ -35,6 +36,7 @@ internal sealed class KeyRead(
     private List<SiblingSet>? _furtherStates;
     private Alarm? _lateReplies;
     private bool _isSloppy;
+    private bool _lacksProof;
     private int _reservedBytes;
 
     /// <summary>Null for no limit.</summary>
@@ -107,7 +109,8 @@ internal sealed class KeyRead(
             return;
         }
         Stop();
-        Node.Alarms.Set(ref _lateReplies, Node.Timeouts.SlowNode + Node.AllowanceForAll(PreferenceList), Self);
+        var patience = _lacksProof ? Node.Timeouts.Replica : Node.Timeouts.SlowNode;
+        Node.Alarms.Set(ref _lateReplies, patience + Node.AllowanceForAll(PreferenceList), Self);
     }
 
     /// <summary>Records which repeated commands have had no effect. Returns false if a further reply could show more.</summary>
@@ -123,11 +126,12 @@ internal sealed class KeyRead(
             .. unknown.Where(call => call.EarlierAttempts!.IsCoveredBy(witnesses, PreferenceList, now))
                 .Select(static call => call.Request),
         ];
-        return (!_needsAll && key.NeverApplied.Length == unknown.Count) || PreferenceList.Primaries.All(
-            node => witnesses.Exists(witness => witness.Node == node) || !IsAwaited(node));
+        _lacksProof = key.NeverApplied.Length < unknown.Count;
+        if (!_needsAll && !_lacksProof) return true;
+        return PreferenceList.Primaries.All(node => witnesses.Exists(witness => witness.Node == node) || !IsAwaited(node));
     }
 
-    private bool IsAwaited(NodeId primary) => Node.IsRoutable(primary) && !Node.IsSlow(primary);
+    private bool IsAwaited(NodeId primary) => Node.IsRoutable(primary) && (_lacksProof || !Node.IsSlow(primary));
 
     private void AddStates(List<SiblingSet> states)
     {

@@ -170,7 +170,7 @@ internal sealed class AdmissionGate(IScheduler time, TimeSpan timeout, int ceili
         {
             var pressure = _limit.OnReplicas(replicas);
             Serve(Now);
-            return pressure;
+            return pressure with { HasQueue = _queue.Count > 0 };
         }
     }
 
