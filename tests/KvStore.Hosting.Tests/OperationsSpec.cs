@@ -35,6 +35,20 @@ public sealed class OperationsSpec(SharedHosts shared)
     }
 
     [Fact]
+    public async Task The_console_does_not_put_a_value_over_a_collection()
+    {
+        var hash = _group[1].Client.Hash("profile");
+        Assert.True((await hash.SetAsync("name", "Ada")).IsDone);
+
+        var (exitCode, _, errors) = await KvCommand.Run(
+            _group, ["console", $"127.0.0.1:{_group[1].Options!.ConsolePort}"], "kv put -k profile -v x");
+
+        Assert.Equal(1, exitCode);
+        Assert.Contains("holds a hash", errors, StringComparison.Ordinal);
+        Assert.True((await hash.ContainsAsync("name")).Value);
+    }
+
+    [Fact]
     public async Task The_console_shows_the_cluster_and_gets_puts_and_deletes_keys()
     {
         await _group[1].Client.EnsureBucketAsync("stock", Core.Buckets.BucketPolicy.Strong);

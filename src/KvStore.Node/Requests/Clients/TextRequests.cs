@@ -5,6 +5,7 @@ using KvStore.Client;
 using KvStore.Client.Connection;
 using KvStore.Core.Accounts;
 using KvStore.Core.Identity;
+using KvStore.Core.Objects;
 using KvStore.Node.Accounts;
 using KvStore.Node.Calls;
 using KvStore.Transport;
@@ -72,6 +73,15 @@ internal sealed class TextRequests(ActorSystem system)
         var keys = Client.Bucket<string>(bucket);
         await (value is null ? keys.DeleteAsync(key) : keys.SetAsync(key, value));
         return "OK";
+    }
+
+    /// <summary>Guards a person's put against a mistyped key. Like SET, a write replaces a collection.</summary>
+    /// <exception cref="KvException">The key holds a collection, or could not be read.</exception>
+    public async Task RequireNoCollection(string key, string bucket)
+    {
+        var found = await Client.DescribeAsync(key, BucketName.Create(bucket));
+        if (!found.IsDone) throw new KvException(found.Problem);
+        if (found.Value is { Type: not ObjectType.Bytes } held) throw new KvException(ObjectTypes.NoValue(held.Type));
     }
 
     private static string TextOf(ReadOnlyMemory<byte> value) => Utf8.IsValid(value.Span)
