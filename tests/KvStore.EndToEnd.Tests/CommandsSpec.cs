@@ -143,17 +143,23 @@ public sealed class CommandsSpec(ThreeNodes nodes) : SharedClusterSpec(nodes)
     {
         using var ring = JsonDocument.Parse((await Done("ring", "--json")).Output);
         var id = ring.RootElement.GetProperty("members")[0].GetProperty("node_id").GetString()!;
+        string[] atThird = ["--node", $"127.0.0.1:{Cluster.HttpPort(3)}"];
         string[] atSecond = ["--node", $"127.0.0.1:{Cluster.HttpPort(2)}"];
         Assert.Equal(0, (await Programs.Kv(["leave", id, .. atSecond])).ExitCode);
         try
         {
             await Done("plan");
+            Assert.Contains("is staged already", (await Cluster.Kv("leave", id)).Errors, StringComparison.Ordinal);
+            Assert.Equal(0, (await Programs.Kv(["leave", id, .. atThird])).ExitCode);
             await Done("clear");
             Assert.Equal(1, (await Programs.Kv(["plan", .. atSecond])).ExitCode);
+            Assert.Equal(1, (await Programs.Kv(["plan", .. atThird])).ExitCode);
         }
         finally
         {
+            await Cluster.Kv("clear");
             await Programs.Kv(["clear", .. atSecond]);
+            await Programs.Kv(["clear", .. atThird]);
         }
     }
 

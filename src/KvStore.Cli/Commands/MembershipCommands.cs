@@ -24,7 +24,7 @@ internal static class MembershipCommands
 
     public static async Task<int> Stage(VerbContext context, string verb, string node, bool acceptsRisk)
     {
-        var (endpoint, _) = await context.Cluster.AnyNode(context.Cancelled);
+        var (endpoint, _) = await context.Cluster.StagingNode(context.Cancelled);
         using (endpoint)
         {
             var id = context.Cluster.IdOf(node, await endpoint.Get("/v1/ring", context.Cancelled));
@@ -83,7 +83,7 @@ internal static class MembershipCommands
         var by = new Option<string?>("--by") { Description = "the id of the new node (default: one is started on this machine)" };
         return HttpVerb.Create("replace", "Replace a lost node with a new one. Nothing moves before kv commit.", async context =>
         {
-            var (endpoint, status) = await context.Cluster.AnyNode(context.Cancelled);
+            var (endpoint, status) = await context.Cluster.StagingNode(context.Cancelled);
             using (endpoint)
             {
                 var ring = await endpoint.Get("/v1/ring", context.Cancelled);
@@ -140,7 +140,7 @@ internal static class MembershipCommands
 
     private static async Task<int> Join(VerbContext context, string? site)
     {
-        var (endpoint, status) = await context.Cluster.AnyNode(context.Cancelled);
+        var (endpoint, status) = await context.Cluster.StagingNode(context.Cancelled);
         using (endpoint)
         {
             var node = await StartJoiningNode(context, endpoint, status, site);

@@ -1,5 +1,6 @@
 using System.CommandLine;
 using System.Text.Json;
+using KvStore.Cli.LocalCluster;
 using KvStore.Cli.Nodes;
 using KvStore.Cli.Output;
 
@@ -17,11 +18,29 @@ internal static class RingSubcommands
         HttpVerb.Create("clear", "Discard the staged changes.", Clear),
     ];
 
+    /// <summary>Each node has its own staged changes, and a later kv commit would find those of any local node.</summary>
     private static async Task<int> Clear(VerbContext context)
     {
-        using var endpoint = await context.Cluster.StagingNode(context.Cancelled);
-        var answer = await endpoint.Send(HttpMethod.Post, "/v1/ring/clear", context.Cancelled);
-        return HttpVerb.Say(context, answer, _ => "nothing is staged any more");
+        const string Route = "/v1/ring/clear";
+        var cluster = context.Cluster;
+        var (endpoint, status) = await cluster.AnyNode(context.Cancelled);
+        using (endpoint)
+        {
+            var answer = await endpoint.Send(HttpMethod.Post, Route, context.Cancelled);
+            var members = (await endpoint.Get("/v1/ring", context.Cancelled)).Items("members");
+            var others = members.Select(member => member.Text("node_id")).Except([status.Text("node_id")]).ToHashSet();
+            foreach (var node in cluster.Nodes)
+            {
+                // A stopped node has forgotten its staged changes.
+                if (node.Local is not { } local || !others.Contains(local.Id) || !NodeProcess.IsRunning(local)) continue;
+                if (await cluster.Ask(node, HttpMethod.Post, Route, context.Cancelled) is null)
+                    throw new CliException(
+                        ExitCode.Unknown,
+                        $"node {local.Index} does not answer, and may still have staged changes. Run {Installation.Kv} clear "
+                        + "again when it does.");
+            }
+            return HttpVerb.Say(context, answer, _ => "nothing is staged any more");
+        }
     }
 
     private static Command Ring()
@@ -44,7 +63,7 @@ internal static class RingSubcommands
         var moves = new Option<bool>("--moves") { Description = "list every partition that moves" };
         return HttpVerb.Create("plan", "Show what the staged changes would move, and whether data is at risk.", async context =>
         {
-            using var endpoint = await context.Cluster.StagingNode(context.Cancelled);
+            using var endpoint = (await context.Cluster.StagingNode(context.Cancelled)).Endpoint;
             var plan = await endpoint.Get("/v1/ring/plan", context.Cancelled);
             if (context.WantsJson)
             {
@@ -80,7 +99,7 @@ internal static class RingSubcommands
         var wait = new Option<bool>("--wait") { Description = "wait until everything has moved" };
         return HttpVerb.Create("commit", "Start the change that kv plan has shown.", async context =>
         {
-            using var endpoint = await context.Cluster.StagingNode(context.Cancelled);
+            using var endpoint = (await context.Cluster.StagingNode(context.Cancelled)).Endpoint;
             return await Commit(context, endpoint, context.Parsed.GetValue(risk), context.Parsed.GetValue(wait));
         }, risk, wait);
     }

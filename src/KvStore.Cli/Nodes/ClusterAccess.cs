@@ -80,20 +80,21 @@ internal sealed class ClusterAccess
     }
 
     /// <summary>
-    /// Like <see cref="AnyNode"/>, but prefers a local node that has staged changes. The first node may have been down when they
-    /// were staged.
+    /// Like <see cref="AnyNode"/>, but prefers a local node that has staged changes, so that they all stay in one plan. The first
+    /// node may have been down when they were staged.
     /// </summary>
-    public async Task<NodeHttpClient> StagingNode(CancellationToken cancelled)
+    public async Task<(NodeHttpClient Endpoint, JsonElement Status)> StagingNode(CancellationToken cancelled)
     {
-        var (first, _) = await AnyNode(cancelled);
+        var first = await AnyNode(cancelled);
         if (Layout is null) return first;
-        var cutOff = CutOffSites();
-        foreach (var node in Nodes.Where(node => !cutOff.Contains(node.Local?.Site)))
+        var members = (await first.Endpoint.Get("/v1/ring", cancelled)).Items("members");
+        var reachable = members.Where(member => member.Text("reachable") != "no").Select(member => member.Text("node_id"));
+        foreach (var node in Nodes.IntersectBy(reachable, node => node.Local!.Id))
         {
             var ring = await Ask(node, HttpMethod.Get, "/v1/ring", cancelled);
-            if (ring?.Items("staged").Any() != true) continue;
-            first.Dispose();
-            return ClientOf(node);
+            if (ring?.Items("staged").Any() != true || await StatusOf(node, cancelled) is not { } status) continue;
+            first.Endpoint.Dispose();
+            return (ClientOf(node), status);
         }
         return first;
     }
