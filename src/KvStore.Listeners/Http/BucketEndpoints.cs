@@ -21,8 +21,11 @@ internal static class BucketEndpoints
     /// <summary>This many buckets are counted at once, so that their requests share the messages between the nodes.</summary>
     private const int CountedTogether = 16;
 
-    /// <summary>The timeout for counting all buckets. It is short because the list is needed most when nodes are down.</summary>
+    /// <summary>The wait for further counts. It is short because the list is needed most when nodes are down.</summary>
     private static readonly TimeSpan CountTimeout = TimeSpan.FromSeconds(2);
+
+    /// <summary>Counts that arrive restart the timeout, until the list has taken this long.</summary>
+    private static readonly TimeSpan MaxExtension = TimeSpan.FromSeconds(10);
 
     public static void Map(IEndpointRouteBuilder routes, KvNode node)
     {
@@ -51,10 +54,13 @@ internal static class BucketEndpoints
     {
         if (!rights.Keys.IsAll) return List(ring, rights);
         var (began, counts) = (counting.Time.GetTimestamp(), new Dictionary<BucketName, KeysCounted?>());
+        var progressedAt = began;
         foreach (var names in ring.Buckets.Definitions.Select(bucket => bucket.Name).Where(MayCount).Chunk(CountedTogether))
         {
             var counted = await Task.WhenAll(names.Select(Count));
             foreach (var (name, count) in names.Zip(counted)) counts[name] = count;
+            var hasProgressed = Array.TrueForAll(counted, static count => count is not null);
+            if (hasProgressed && counting.Time.GetElapsedTime(began) < MaxExtension) progressedAt = counting.Time.GetTimestamp();
         }
         foreach (var (name, tally) in (await counting.WithDatabases(
             BucketName.Default, ring.Buckets.Implicit.Select(database => database.Name).Where(MayCount), Left())).InUse)
@@ -65,7 +71,7 @@ internal static class BucketEndpoints
         }
         return List(ring, rights, counts);
 
-        TimeSpan Left() => CountTimeout - counting.Time.GetElapsedTime(began);
+        TimeSpan Left() => CountTimeout - counting.Time.GetElapsedTime(progressedAt);
 
         Task<KeysCounted?> Count(BucketName bucket) => counting.Contents(bucket, Left());
 
