@@ -149,7 +149,7 @@ public sealed class CommandsSpec(ThreeNodes nodes) : SharedClusterSpec(nodes)
         try
         {
             await Done("plan");
-            Assert.Contains("is staged already", (await Cluster.Kv("leave", id)).Errors, StringComparison.Ordinal);
+            Assert.Contains("is staged already", (await Cluster.Kv("remove", id)).Errors, StringComparison.Ordinal);
             Assert.Equal(0, (await Programs.Kv(["leave", id, .. atThird])).ExitCode);
             await Done("clear");
             Assert.Equal(1, (await Programs.Kv(["plan", .. atSecond])).ExitCode);
