@@ -19,6 +19,9 @@ internal static class ListingCommands
     /// <summary>The maximum number of pages that one SCAN reads before it returns, possibly with no keys.</summary>
     private const int PagesOfScan = 32;
 
+    /// <summary>After this many empty pages in a row, a count of all partitions is cheaper than reading on.</summary>
+    private const int EmptyPagesBeforeCount = 3;
+
     private static readonly RespReply.Error TooMany = new("ERR",
         $"more than {MaxKeys} keys or {RespLimits.MaxReplyBytes} bytes of them match, which is too much for one reply; "
         + "nothing was changed. Use SCAN with MATCH.");
@@ -113,15 +116,25 @@ internal static class ListingCommands
     {
         if (!ScanOptions.TryParse(request.Arguments, out var options, out var wrong)) return Replies.Of(wrong);
         var found = new List<RespReply>();
-        var share = request.Session.Share();
+        IReadOnlySet<PartitionId>? share = request.Session.Share();
         listing = listing.Preferring(options.Pattern);
         var next = options.IsOfOtherType ? null : listing.Within(share, options.From);
+
+        // With a filter, empty pages say nothing about the partitions.
+        var maySkipEmpty = options is { Pattern: null, Only: null };
+        var emptyPages = 0;
         for (var pages = 0; next is { } from && found.Count < options.Count && pages < PagesOfScan; pages++)
         {
             if (!(await listing.ScanPage(ahead, request.Bucket, from, options.Count, options.Only, request.Cancelled))
                 .TryGet(out var page, out var problem))
                 return RespArguments.Error(problem);
             Add(found, Readable(request, page.Keys), options.Pattern);
+            emptyPages = page.Keys.Count == 0 ? emptyPages + 1 : 0;
+            if (emptyPages == EmptyPagesBeforeCount && maySkipEmpty)
+            {
+                share = await listing.Occupied(request.Bucket, request.Cancelled, share);
+                maySkipEmpty = false;
+            }
             next = listing.Within(share, page.Next);
         }
         return new RespReply.Array([RespReply.OfText((next ?? ScanPosition.Start).ToString()), new RespReply.Array(found)]);

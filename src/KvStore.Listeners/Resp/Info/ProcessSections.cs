@@ -7,9 +7,13 @@ using KvStore.Listeners.Runtime;
 
 namespace KvStore.Listeners.Resp.Info;
 
-/// <summary>The sections of INFO that describe the node's process. Immutable.</summary>
+/// <summary>The sections of INFO that describe the node's process. Thread-safe.</summary>
 internal sealed class ProcessSections(ListenerRuntime runtime)
 {
+    /// <summary>Asking the system for the peak takes about a millisecond.</summary>
+    private static readonly TimeSpan PeakReadEvery = TimeSpan.FromSeconds(1);
+
+    private volatile PeakMemory? _peak;
     private readonly long _startedAt = runtime.Time.GetTimestamp();
     private readonly long _startTime = runtime.Time.GetUtcNow().ToUnixTimeSeconds();
     private readonly long _startupMemory = Environment.WorkingSet;
@@ -50,12 +54,11 @@ internal sealed class ProcessSections(ListenerRuntime runtime)
     /// </summary>
     public void Memory(InfoText text, ScriptUsage scripts, long clientBytes, BucketDefinition? bucket, BucketSize size)
     {
-        using var process = Process.GetCurrentProcess();
         var (resident, heap) = (Environment.WorkingSet, GC.GetGCMemoryInfo());
         var allocated = heap.HeapSizeBytes - heap.FragmentedBytes;
         var isLimited = bucket is { MaxBytes: > 0 };
         var used = isLimited ? size.Bytes : resident;
-        var peak = Math.Max(used, isLimited ? size.PeakBytes : process.PeakWorkingSet64);
+        var peak = Math.Max(used, isLimited ? size.PeakBytes : PeakResident());
         text.Size("used_memory", used).Size("used_memory_rss", resident).Size("used_memory_peak", peak)
             .Fraction("used_memory_peak_perc", peak == 0 ? 100 : 100.0 * used / peak, "%").Zero("used_memory_overhead")
             .Add("used_memory_startup", isLimited ? 0 : _startupMemory).Add("used_memory_dataset", size.Bytes)
@@ -98,4 +101,14 @@ internal sealed class ProcessSections(ListenerRuntime runtime)
         .Add("master_replid", _runId).Add("master_replid2", new string('0', 40)).Zero("master_repl_offset")
         .Add("second_repl_offset", -1)
         .Zero("repl_backlog_active repl_backlog_size repl_backlog_first_byte_offset repl_backlog_histlen");
+
+    private long PeakResident()
+    {
+        if (_peak is { } known && runtime.Time.GetElapsedTime(known.ReadAt) < PeakReadEvery) return known.Bytes;
+        using var process = Process.GetCurrentProcess();
+        var read = _peak = new PeakMemory(process.PeakWorkingSet64, runtime.Time.GetTimestamp());
+        return read.Bytes;
+    }
+
+    private sealed record PeakMemory(long Bytes, long ReadAt);
 }

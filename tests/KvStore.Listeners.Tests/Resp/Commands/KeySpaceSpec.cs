@@ -45,6 +45,17 @@ public sealed class KeySpaceSpec : IClassFixture<RespNode>, IDisposable
     }
 
     [Fact]
+    public void Listings_skip_the_partitions_whose_keys_are_gone_and_find_the_last_live_key()
+    {
+        Ask(string.Join("; ", Enumerable.Range(0, 200).Select(i => $"SET gone{i} x PXAT 5")));
+        Assert.Equal("+OK", Last("SET live x"));
+
+        Assert.Equal("*2 $1 0 *1 $4 live", Last("SCAN 0"));
+        Assert.Equal("*1 $4 live", Last("KEYS *"));
+        Assert.Equal("$4 live", Last("RANDOMKEY"));
+    }
+
+    [Fact]
     public void FLUSHDB_empties_one_and_FLUSHALL_all_but_no_other_bucket()
     {
         Ask($"KV.USE {RespNode.Strong}; SET kept 1; KV.USE default; SET k 0; SELECT 1; SET k 1; SELECT 2; SET k 2");
