@@ -139,7 +139,7 @@ internal sealed class ObjectDraft
         }
         else if (_members.HasRanges)
         {
-            var range = new NameRange(MemberAt(ranks.Start).Name, MemberAt(ranks.End - 1).Name);
+            var range = new CellSpan(MemberAt(ranks.Start).Name, MemberAt(ranks.End - 1).Name);
             Work.Spend(WorkBudget.Pass * (ranks.Count / MembersPerPage));
             SetMembers(_members.Without(range), range.First.Length + range.Last.Length);
         }

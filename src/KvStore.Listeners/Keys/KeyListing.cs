@@ -33,6 +33,9 @@ internal sealed class KeyListing(KeySpaces spaces, Key? pattern = null)
 
     private static readonly TimeSpan QuickRound = TimeSpan.FromMilliseconds(500);
 
+    /// <summary>A count can wait for a recount or a transaction. A listing then reads all partitions instead.</summary>
+    private static readonly TimeSpan CountPatience = TimeSpan.FromMilliseconds(250);
+
     /// <summary>Returns a listing whose replicas may leave out the keys that do not match. The caller still filters.</summary>
     public KeyListing Preferring(ReadOnlyMemory<byte>? glob) =>
         glob is { Length: > 0 and <= MaxSentPatternBytes } sent ? new KeyListing(spaces, Key.Create(sent.ToArray())) : this;
@@ -112,8 +115,17 @@ internal sealed class KeyListing(KeySpaces spaces, Key? pattern = null)
     public async Task<IReadOnlySet<PartitionId>> Occupied(
         BucketName bucket, CancellationToken cancelled, IReadOnlySet<PartitionId>? among = null)
     {
-        var counted = await spaces.Counting.Agreed(bucket, cancelled, among);
-        return new SortedSet<PartitionId>((among ?? spaces.Ring.Partitions).Except(counted.Empty));
+        var all = among ?? spaces.Ring.Partitions;
+        try
+        {
+            var counting = spaces.Counting.Agreed(bucket, cancelled, among);
+            var counted = await counting.WaitAsync(CountPatience, spaces.Gateway.Time, cancelled);
+            return new SortedSet<PartitionId>(all.Except(counted.Empty));
+        }
+        catch (TimeoutException)
+        {
+            return new SortedSet<PartitionId>(all);
+        }
     }
 
     /// <summary>Returns some keys of a random partition. The result is empty only if there are no keys at all.</summary>

@@ -143,8 +143,9 @@ internal sealed class RespPipeline(
         var refused = commands.Refusal(known, command, session);
         var info = refused is null ? known : null;
 
-        // Only success clears this, so it also covers the refusals that never reach the command.
-        if (command.Name == "KV.USE") session.LacksBucket = true;
+        // Only success clears this, so it also covers the refusals that never reach the command. Inside MULTI, the refusal
+        // discards the whole transaction instead.
+        if (command.Name == "KV.USE" && session.Transaction is not { IsOpen: true }) session.LacksBucket = true;
         session.HasWritten |= info is { IsWrite: true };
         session.Activity.LastCommand = statistics?.Name;
         // Refuse an oversized value first, so that it is not held while waiting for capacity.

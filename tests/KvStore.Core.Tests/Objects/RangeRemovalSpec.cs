@@ -46,7 +46,7 @@ public sealed class RangeRemovalSpec
         a.PagesRead.Clear();
         b.PagesRead.Clear();
 
-        var change = a.Run(On(ObjectType.Set, set => set.Without(new NameRange(NameOf(10), NameOf(14_999)))));
+        var change = a.Run(On(ObjectType.Set, set => set.Without(new CellSpan(NameOf(10), NameOf(14_999)))));
         b.Merge(change);
 
         Assert.InRange(Encode(change).Length, 0, 300);
@@ -64,7 +64,7 @@ public sealed class RangeRemovalSpec
         b.Merge(a.Run(Add(ObjectType.Set, 0, 1000)));
         b.Run(Add(ObjectType.Set, 500, 1));
 
-        b.Merge(a.Run(On(ObjectType.Set, set => set.Without(new NameRange(NameOf(1), NameOf(999))))));
+        b.Merge(a.Run(On(ObjectType.Set, set => set.Without(new CellSpan(NameOf(1), NameOf(999))))));
 
         Assert.Equal("00000= 00500=", b.Shown);
         Assert.Equal("00000= 00500=", all.Heal());
@@ -76,7 +76,7 @@ public sealed class RangeRemovalSpec
         var (_, a, b) = new TestReplicaSet(TestReplicaSet.Paged);
         b.Merge(a.Run(Add(ObjectType.Set, 0, 100)));
         b.Run(Add(ObjectType.Set, 200, 1));
-        var cut = On(ObjectType.Set, set => set.Without(new NameRange(NameOf(1), NameOf(99))));
+        var cut = On(ObjectType.Set, set => set.Without(new CellSpan(NameOf(1), NameOf(99))));
         var change = a.Run(cut, Add(ObjectType.Set, 50, 1));
         b.Merge(change);
 
@@ -107,7 +107,7 @@ public sealed class RangeRemovalSpec
             var names = ordered.Take((int)(members.Count * share)).Select(member => member.Name).ToList();
             if (names.Count == 0) return members;
             if (isSingle) return names.Aggregate(members, (all, name) => all.Without(name));
-            return members.HasRanges ? members.Without(new NameRange(names[0], names[^1])) : members.WithoutAll(names);
+            return members.HasRanges ? members.Without(new CellSpan(names[0], names[^1])) : members.WithoutAll(names);
         });
     }
 }

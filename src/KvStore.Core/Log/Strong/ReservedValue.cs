@@ -20,7 +20,7 @@ internal sealed record ReservedValue(
     private const int DeltaWithCuts = 2;
 
     /// <summary>The ranges to remove before any member is written.</summary>
-    public List<NameRange> Cuts { get; } = [];
+    public List<CellSpan> Cuts { get; } = [];
 
     /// <summary>A large object must derive from the key's own: see <see cref="StrongKey.Detached"/>.</summary>
     public static ReservedValue Of(Key key, StrongValue value)
@@ -59,7 +59,7 @@ internal sealed record ReservedValue(
         for (var left = fields.Items(); left > 0; left--) result.Removed.Add(fields.Bytes());
         if (form != DeltaWithCuts) return result;
         fields.Require(type.HasRanges());
-        for (var left = fields.Items(); left > 0; left--) result.Cuts.Add(new NameRange(fields.Bytes(), fields.Bytes()));
+        for (var left = fields.Items(); left > 0; left--) result.Cuts.Add(new CellSpan(fields.Bytes(), fields.Bytes()));
         return result;
     }
 

@@ -16,7 +16,7 @@ internal sealed record CellChange(
     public const int FewRemoved = 8;
 
     /// <summary>The ranges in which all cells were removed. Later commands of the batch may have written some again.</summary>
-    public IReadOnlyList<(ObjectType Type, NameRange Range)> Cuts { get; init; } = [];
+    public IReadOnlyList<(ObjectType Type, CellSpan Range)> Cuts { get; init; } = [];
 
     public long Bytes => Written.Bytes + Removed.Sum(static cell => (long)cell.Name.Length + Cell.Overhead)
         + Cuts.Sum(static cut => (long)cut.Range.First.Length + cut.Range.Last.Length + Cell.Overhead);
@@ -37,7 +37,7 @@ internal sealed record CellChange(
         {
             foreach (var names in Removed.Where(static cell => cell.Type != ObjectType.Hash).GroupBy(static cell => cell.Type))
             {
-                var ranges = NameRange.OfEach(names.Select(static cell => cell.Name));
+                var ranges = CellSpan.OfEach(names.Select(static cell => cell.Name));
                 held = RemoveKnown(held, names.Key, ranges, ourKnownWrites, theirKnownWrites);
             }
         }
@@ -59,7 +59,7 @@ internal sealed record CellChange(
     }
 
     private CellMap RemoveKnown(
-        CellMap held, ObjectType type, NameRange[] ranges, KnownWrites ourKnownWrites, KnownWrites theirKnownWrites) =>
+        CellMap held, ObjectType type, CellSpan[] ranges, KnownWrites ourKnownWrites, KnownWrites theirKnownWrites) =>
         held.Filter(type, ranges, ours =>
         {
             // A cell that was written again is left to that merge. A replica that has the new version would otherwise lose it.

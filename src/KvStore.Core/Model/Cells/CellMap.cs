@@ -158,7 +158,7 @@ internal sealed class CellMap
     }
 
     /// <summary>Removes a range of a type that has no index. It reads only the pages at the range's ends.</summary>
-    internal CellMap Cut(ObjectType type, NameRange range)
+    internal CellMap Cut(ObjectType type, CellSpan range)
     {
         Invariant.Check(type.HasRanges(), "an index needs each removed cell");
         var roots = RootsAfter(new CellRemoval(TreeOf(type)), type, [range], out var bytes);
@@ -166,7 +166,7 @@ internal sealed class CellMap
     }
 
     /// <summary>Replaces the cells of ascending ranges with what remains of them, in one pass. Not for a hash.</summary>
-    internal CellMap Filter(ObjectType type, ReadOnlySpan<NameRange> ranges, Func<Cell, Cell?> survivorOf)
+    internal CellMap Filter(ObjectType type, ReadOnlySpan<CellSpan> ranges, Func<Cell, Cell?> survivorOf)
     {
         Invariant.Check(type != ObjectType.Hash, "the index of expiries is changed field by field");
         var hasScores = type == ObjectType.SortedSet && _roots[Scores] is not null;
@@ -174,7 +174,7 @@ internal sealed class CellMap
         var roots = RootsAfter(new CellRemoval(TreeOf(type), Survivor), type, ranges, out var bytes);
         if (rescored.Count > 0)
         {
-            var oldKeys = NameRange.OfEach(rescored.Select(static one => Scored(one.Before).Name));
+            var oldKeys = CellSpan.OfEach(rescored.Select(static one => Scored(one.Before).Name));
             var scores = new CellRemoval(ByScore).Remove(oldKeys);
             foreach (var scored in rescored.Select(static one => one.After).OfType<Cell>().Select(Scored))
                 scores = new CellTree(scores, Pages).Set(scored.Name.Span, scored);
@@ -203,7 +203,7 @@ internal sealed class CellMap
         return _roots[index] = new CellNode.Leaf(scored);
     }
 
-    private CellNode?[] RootsAfter(CellRemoval removal, ObjectType type, ReadOnlySpan<NameRange> ranges, out long bytes)
+    private CellNode?[] RootsAfter(CellRemoval removal, ObjectType type, ReadOnlySpan<CellSpan> ranges, out long bytes)
     {
         CellNode?[] roots = [.. _roots];
         roots[(int)type] = removal.Remove(ranges);

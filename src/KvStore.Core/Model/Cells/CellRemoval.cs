@@ -18,11 +18,11 @@ internal sealed class CellRemoval(CellTree tree, Func<Cell, Cell?>? survivorOf =
 
     /// <summary>Returns the root of the remaining cells.</summary>
     /// <param name="ranges">They ascend, and overlap only if they are equal.</param>
-    public CellNode Remove(ReadOnlySpan<NameRange> ranges) =>
+    public CellNode Remove(ReadOnlySpan<CellSpan> ranges) =>
         CellTree.Shortened(Visit(tree.Root, ranges, low: null, high: null));
 
     /// <summary>The node's names are at least <paramref name="low"/> and below <paramref name="high"/>; null is open.</summary>
-    private CellNode Visit(CellNode node, ReadOnlySpan<NameRange> ranges, ReadOnlyMemory<byte>? low, ReadOnlyMemory<byte>? high)
+    private CellNode Visit(CellNode node, ReadOnlySpan<CellSpan> ranges, ReadOnlyMemory<byte>? low, ReadOnlyMemory<byte>? high)
     {
         if (ranges.IsEmpty) return node;
         var isInside = low is { } first && high is { } end && !ranges[0].BeginsAfter(first) && !ranges[0].EndsBefore(end);
@@ -38,7 +38,7 @@ internal sealed class CellRemoval(CellTree tree, Func<Cell, Cell?>? survivorOf =
         return rest == opened ? node : rest;
     }
 
-    private Leaf VisitCells(Leaf leaf, ReadOnlySpan<NameRange> ranges)
+    private Leaf VisitCells(Leaf leaf, ReadOnlySpan<CellSpan> ranges)
     {
         var kept = new List<Cell>(leaf.Cells.Length);
         var isChanged = false;
@@ -55,7 +55,7 @@ internal sealed class CellRemoval(CellTree tree, Func<Cell, Cell?>? survivorOf =
     }
 
     private CellNode VisitChildren(
-        Branch branch, ReadOnlySpan<NameRange> ranges, ReadOnlyMemory<byte>? low, ReadOnlyMemory<byte>? high)
+        Branch branch, ReadOnlySpan<CellSpan> ranges, ReadOnlyMemory<byte>? low, ReadOnlyMemory<byte>? high)
     {
         var kept = new BranchBuilder(tree);
         var isChanged = false;

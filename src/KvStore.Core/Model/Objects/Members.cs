@@ -46,7 +46,7 @@ internal sealed class Members
     internal ImmutableStack<ReadOnlyMemory<byte>> Touched { get; private init; } = [];
 
     /// <summary>The ranges that were removed. Their names are not in <see cref="Touched"/>.</summary>
-    internal ImmutableStack<NameRange> Cuts { get; private init; } = [];
+    internal ImmutableStack<CellSpan> Cuts { get; private init; } = [];
 
     /// <summary>Whether a range of members can be removed as such, without listing their names.</summary>
     internal bool HasRanges => Type.HasRanges() && Cells.Pages is { HasRanges: true };
@@ -138,13 +138,13 @@ internal sealed class Members
     /// <summary>Removes many members in one pass. Not for a hash.</summary>
     public Members WithoutAll(IReadOnlyList<ReadOnlyMemory<byte>> names)
     {
-        var cells = Cells.Filter(Type, NameRange.OfEach(names), survivorOf: static _ => null);
+        var cells = Cells.Filter(Type, CellSpan.OfEach(names), survivorOf: static _ => null);
         var touched = Origin is null ? Touched : names.Aggregate(Touched, static (all, name) => all.Push(name));
         return Changed(cells, touched, Cuts, names.Sum(static name => (long)Cell.Overhead + name.Length), longest: 0);
     }
 
     /// <summary>Removes a range at a cost that hardly depends on its length. See <see cref="HasRanges"/>.</summary>
-    public Members Without(NameRange range)
+    public Members Without(CellSpan range)
     {
         var cells = Cells.Cut(Type, range);
         var bytes = Cell.Overhead + range.First.Length + range.Last.Length + CutMemberBytes * (Count - cells.CountOf(Type));
@@ -199,7 +199,7 @@ internal sealed class Members
         Changed(cells, Origin is null ? Touched : Touched.Push(name), Cuts, Cell.Overhead + name.Length + valueBytes, longest);
 
     private Members Changed(
-        CellMap cells, ImmutableStack<ReadOnlyMemory<byte>> touched, ImmutableStack<NameRange> cuts, long bytes, int longest) =>
+        CellMap cells, ImmutableStack<ReadOnlyMemory<byte>> touched, ImmutableStack<CellSpan> cuts, long bytes, int longest) =>
         new(Type, cells, Origin)
         {
             IsRebuilt = IsRebuilt,

@@ -176,14 +176,14 @@ internal static class ObjectCodec
         var baseContext = reader.Clock();
         var written = ReadInline(ref reader, clock, last);
         List<(ObjectType, ReadOnlyMemory<byte>)> removed = [];
-        List<(ObjectType, NameRange)> cuts = [];
+        List<(ObjectType, CellSpan)> cuts = [];
         for (var left = reader.Items(); left > 0 && reader.IsValid; left--)
         {
             var kind = reader.Count(2 * Cut - 1);
             var type = (ObjectType)(kind % Cut + 1);
             reader.Require(type <= ObjectTypes.Last && (kind < Cut || type.HasRanges()));
             if (kind < Cut) removed.Add((type, reader.Bytes()));
-            else cuts.Add((type, new NameRange(reader.Bytes(), reader.Bytes())));
+            else cuts.Add((type, new CellSpan(reader.Bytes(), reader.Bytes())));
         }
         return new CellChange(baseContext, written, removed) { Cuts = cuts };
     }

@@ -45,12 +45,22 @@ public sealed class KeySpaceSpec : IClassFixture<RespNode>, IDisposable
     }
 
     [Fact]
-    public void Listings_skip_the_partitions_whose_keys_are_gone_and_find_the_last_live_key()
+    public void Listings_find_the_last_live_key_among_partitions_whose_keys_are_gone()
     {
         Ask(string.Join("; ", Enumerable.Range(0, 200).Select(i => $"SET gone{i} x PXAT 5")));
         Assert.Equal("+OK", Last("SET live x"));
 
-        Assert.Equal("*2 $1 0 *1 $4 live", Last("SCAN 0"));
+        List<string> scanned = [];
+        var cursor = "0";
+        do
+        {
+            var words = Last($"SCAN {cursor}").Split(' ');
+            cursor = words[2];
+            scanned.AddRange(words.Skip(4).Where(word => !word.StartsWith('$')));
+        }
+        while (cursor != "0");
+
+        Assert.Equal(["live"], scanned);
         Assert.Equal("*1 $4 live", Last("KEYS *"));
         Assert.Equal("$4 live", Last("RANDOMKEY"));
     }

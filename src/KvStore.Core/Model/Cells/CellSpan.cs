@@ -1,12 +1,12 @@
 namespace KvStore.Core.Cells;
 
 /// <summary>The cell names from <paramref name="First"/> to <paramref name="Last"/>, including both.</summary>
-internal readonly record struct NameRange(ReadOnlyMemory<byte> First, ReadOnlyMemory<byte> Last)
+internal readonly record struct CellSpan(ReadOnlyMemory<byte> First, ReadOnlyMemory<byte> Last)
 {
     /// <summary>Returns a range for each name, in ascending order.</summary>
-    public static NameRange[] OfEach(IEnumerable<ReadOnlyMemory<byte>> names)
+    public static CellSpan[] OfEach(IEnumerable<ReadOnlyMemory<byte>> names)
     {
-        NameRange[] ranges = [.. names.Select(static name => new NameRange(name, name))];
+        CellSpan[] ranges = [.. names.Select(static name => new CellSpan(name, name))];
         Array.Sort(ranges, static (a, b) => a.First.Span.SequenceCompareTo(b.First.Span));
         return ranges;
     }
