@@ -122,7 +122,7 @@ internal static class UpCommand
         var isFirst = !cluster.IsFounded;
 
         // The start deletes the plan. A kv up that continues an interrupted restore finds the warnings there too.
-        var unfinished = cluster.IsRestoring ? PhysicalPlanning.UnfinishedIn(directory.RestorePlanFile) : [];
+        var plan = cluster.IsRestoring ? PhysicalPlanning.TryRead(directory.RestorePlanFile) : null;
         if (missing.Count == 0)
             await Console.Error.WriteLineAsync(
                 $"the cluster in {directory.Path} is already running; nothing was started", CancellationToken.None);
@@ -144,8 +144,7 @@ internal static class UpCommand
             HttpVerb.Remark(
                 "the nodes are running, but cannot all reach each other, so requests may fail. "
                 + $"{Installation.Kv} status shows their state.");
-        UpRestoreOptions.ReportUnfinished(unfinished);
-        var ofRestore = unfinished.Count == 0 ? ExitCode.Done : ExitCode.Unknown;
+        var ofRestore = plan is null ? ExitCode.Done : UpRestoreOptions.Report(plan);
         if (call.Detach) return isAsRequested ? ofRestore : ExitCode.Unknown;
         await Console.Error.WriteLineAsync("Ctrl-C stops the cluster.", CancellationToken.None);
         // Closing the terminal stops the cluster, as Ctrl-C does.

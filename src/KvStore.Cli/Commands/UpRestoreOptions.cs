@@ -63,14 +63,15 @@ internal sealed class UpRestoreOptions
         return cluster;
     }
 
-    /// <summary>Says, once the nodes run, what the backup had only in part.</summary>
-    public static void ReportUnfinished(IReadOnlyList<string> warnings)
+    /// <summary>Says, once the nodes run, what the backup lacked. Returns the exit code of the restore.</summary>
+    public static int Report(PhysicalPlan plan)
     {
-        foreach (var warning in warnings) HttpVerb.Remark($"warning: {warning}");
-        if (warnings.Count > 0)
-            HttpVerb.Remark(
-                "the cluster is restored and running, but its data is incomplete. Follow the warnings, "
-                + "or restore another --at or --backup into an empty --data.");
+        if (PhysicalPlanning.ShortfallOf(plan) is not { } shortfall) return ExitCode.Done;
+        foreach (var warning in PhysicalPlanning.WarningsOf(plan)) HttpVerb.Remark($"warning: {warning}");
+        HttpVerb.Remark(
+            $"the cluster is restored and running, but {shortfall}. Follow the warnings, "
+            + "or restore another --at or --backup into an empty --data.");
+        return ExitCode.Unknown;
     }
 
     private static ClusterLayout LayoutOf(PhysicalSurvey survey, int portOffset, bool hasTls)

@@ -70,9 +70,10 @@ internal sealed partial class WritePlanOptions
         var message = request.IsDryRun
             ? "nothing was changed (--dry-run)"
             : $"wrote {file}. Start each node with an empty data directory, and with this file as kv-store.restore.plan";
-        var isIncomplete = !request.IsDryRun && plan.Unfinished.Count > 0;
+        var shortfall = request.IsDryRun ? null : PhysicalPlanning.ShortfallOf(plan);
+        var isIncomplete = shortfall is not null;
         if (isIncomplete)
-            message += ". The restored data will be incomplete: follow the warnings, or choose another --at or --backup";
+            message += $". The cluster will run, but {shortfall}: follow the warnings, or choose another --at or --backup";
         var ring = WireCodec.DecodeRing(plan.Ring);
         if (!wantsJson) Console.WriteLine(message);
         else
@@ -84,7 +85,7 @@ internal sealed partial class WritePlanOptions
                 backup = PhysicalPlanning.NameOf(survey.Cut),
                 cluster = $"{ring.Cluster}",
                 nodes = survey.Members.Select(one => new { node_id = $"{one.Id}", address = ring.Member(one.Id)!.Address }),
-                warnings = survey.Warnings.Concat(plan.Unfinished),
+                warnings = PhysicalPlanning.WarningsOf(plan),
             });
         return isIncomplete ? ExitCode.Unknown : ExitCode.Done;
     }

@@ -59,7 +59,7 @@ internal static class PhysicalPlanning
         foreach (var (member, copy) in survey.Members.Zip(survey.Copies))
             nodes.Add($"{member.Id}", member.Rack, member.Address, ring.Member(member.Id)!.Address, ByteSize.Text(copy.Bytes));
         nodes.Write(output);
-        foreach (var warning in survey.Warnings.Concat(plan.Unfinished)) HttpVerb.Remark($"warning: {warning}");
+        foreach (var warning in WarningsOf(plan)) HttpVerb.Remark($"warning: {warning}");
         if (ring.Accounts.IsEmpty) return;
         var accounts = new TextTable("account", "enabled", "passwords", "access keys", "certificate names");
         foreach (var account in ring.Accounts.All)
@@ -76,16 +76,25 @@ internal static class PhysicalPlanning
     public static Task ConfirmAccounts(PhysicalSurvey survey, CancellationToken cancelled) =>
         survey.Saved.Accounts.IsEmpty ? Task.CompletedTask : Confirmation.Require(cancelled);
 
-    /// <summary>Returns the warnings of a saved plan. A missing or damaged plan is left to the nodes, which report it.</summary>
-    public static IReadOnlyList<string> UnfinishedIn(string path)
+    public static IReadOnlyList<string> WarningsOf(PhysicalPlan plan) => [.. plan.Unrestored, .. plan.Unfinished];
+
+    /// <summary>Returns what a cluster that is restored by the plan lacks, as a clause, or null.</summary>
+    public static string? ShortfallOf(PhysicalPlan plan)
+    {
+        if (plan.Unfinished.Count > 0) return "its data is incomplete";
+        return plan.Unrestored.Count > 0 ? "it has fewer copies of its data than before" : null;
+    }
+
+    /// <summary>Reads a saved plan. Returns null if it is missing or damaged, which is left to the nodes to report.</summary>
+    public static PhysicalPlan? TryRead(string path)
     {
         try
         {
-            return ManifestFile.ReadPlan(path, File.ReadAllBytes(path)).Unfinished;
+            return ManifestFile.ReadPlan(path, File.ReadAllBytes(path));
         }
         catch (Exception problem) when (problem is IOException or BackupException)
         {
-            return [];
+            return null;
         }
     }
 

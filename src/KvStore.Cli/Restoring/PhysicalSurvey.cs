@@ -68,7 +68,7 @@ internal sealed record PhysicalSurvey(
         var cluster = RestoredRing.DescendantOf(Saved.Cluster, random);
         var byNode = Members.Select(member => member.Id).Zip(addresses).ToDictionary();
         var ring = RestoredRing.Of(OldRings.Raise(Saved), cluster, byNode);
-        return new PhysicalPlan(Source, Cut.Stamp, WireCodec.EncodeRing(ring), Copies);
+        return new PhysicalPlan(Source, Cut.Stamp, WireCodec.EncodeRing(ring), Copies) { Unrestored = Warnings };
     }
 
     private static async Task<SurveyedDisk> Read(

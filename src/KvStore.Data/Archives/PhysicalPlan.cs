@@ -12,4 +12,7 @@ internal sealed record PhysicalPlan(string Source, long Stamp, byte[] Ring, IRea
 {
     /// <summary>A warning for each collection, table and journal of which the cut has only a part.</summary>
     public IReadOnlyList<string> Unfinished { get; init; } = [];
+
+    /// <summary>A warning for each member that the restored cluster loses, because the cut has no usable copy of it.</summary>
+    public IReadOnlyList<string> Unrestored { get; init; } = [];
 }

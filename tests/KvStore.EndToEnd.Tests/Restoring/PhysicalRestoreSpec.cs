@@ -93,7 +93,13 @@ public sealed class PhysicalRestoreSpec
         Assert.Matches("anna", declined.Output);
         Assert.Matches("lost node", declined.Errors);
         Assert.False(File.Exists(plan));
-        (await Programs.Kv("restore", backups, "--write-plan", plan, "--yes")).EnsureSuccess("kv restore");
+        Assert.Equal(4, (await Programs.Kv("restore", backups, "--write-plan", plan, "--yes")).ExitCode);
+        await using (var local = new RealCluster(2, OtherPorts))
+        {
+            var up = await local.Kv("up", "--restore", backups, "--port-offset", $"{OtherPorts}", "--detach", "--yes");
+            Assert.Equal(4, up.ExitCode);
+            Assert.Matches("restored and running, but it has fewer copies", up.Errors);
+        }
         var setting = "kv-store.restore.plan = \"../plan.json\"";
         cluster[1].Start(settings: setting);
         Assert.NotEqual(0, await cluster[1].Ended());
