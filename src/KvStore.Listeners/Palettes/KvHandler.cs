@@ -65,11 +65,9 @@ internal sealed class KvHandler : CommandHandlerActor
 
         var keys = new TextRequests(Context.System);
         Process(KvCommands.Get.Name, (command, given) => OnKey(command, "GET", given.ArgumentValues, keys.Get));
-        Process(KvCommands.Put.Name, (command, given) => OnKey(command, "SET", given.ArgumentValues, async (key, bucket) =>
-        {
-            await keys.RequireNoCollection(key, bucket);
-            return [await keys.Write(key, given.ArgumentValues("value").Last(), bucket)];
-        }));
+        Process(KvCommands.Put.Name, (command, given) => OnKey(
+            command, "SET", given.ArgumentValues,
+            async (key, bucket) => [await keys.Put(key, given.ArgumentValues("value").Last(), bucket)]));
         Process(KvCommands.Delete.Name, (command, given) => OnKey(
             command, "DEL", given.ArgumentValues, async (key, bucket) => [await keys.Write(key, value: null, bucket)]));
     }

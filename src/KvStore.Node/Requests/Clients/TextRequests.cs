@@ -5,7 +5,6 @@ using KvStore.Client;
 using KvStore.Client.Connection;
 using KvStore.Core.Accounts;
 using KvStore.Core.Identity;
-using KvStore.Core.Objects;
 using KvStore.Node.Accounts;
 using KvStore.Node.Calls;
 using KvStore.Transport;
@@ -75,13 +74,16 @@ internal sealed class TextRequests(ActorSystem system)
         return "OK";
     }
 
-    /// <summary>Guards a person's put against a mistyped key. Like SET, a write replaces a collection.</summary>
-    /// <exception cref="KvException">The key holds a collection, or could not be read.</exception>
-    public async Task RequireNoCollection(string key, string bucket)
+    /// <summary>Replaces a key's value, but not a collection, which a mistyped key would otherwise lose.</summary>
+    /// <exception cref="KvException">The key holds a collection, the change failed, or its outcome is unknown.</exception>
+    public async Task<string> Put(string key, string value, string bucket)
     {
-        var found = await Client.DescribeAsync(key, BucketName.Create(bucket));
-        if (!found.IsDone) throw new KvException(found.Problem);
-        if (found.Value is { Type: not ObjectType.Bytes } held) throw new KvException(ObjectTypes.NoValue(held.Type));
+        var name = BucketName.Create(bucket);
+        if (await Client.FindBucket(name, CancellationToken.None) is { IsStrong: true })
+            (await Client.Strong(name).PutAsync(key, value)).EnsureDone();
+        else
+            (await Client.OverwriteAsync(key, value, new PutOptions { Bucket = name })).EnsureDone();
+        return "OK";
     }
 
     private static string TextOf(ReadOnlyMemory<byte> value) => Utf8.IsValid(value.Span)
