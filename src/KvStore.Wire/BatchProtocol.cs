@@ -59,6 +59,9 @@ internal static class BatchProtocol
     /// <summary>The hashes of keys that were read without their leader, which must not evict them. It has no reply.</summary>
     public sealed record KeysUsed(BucketName Bucket, ImmutableArray<ulong> Hashes) : IWireMessage;
 
+    /// <summary>Its sender has found that a bucket has grown above its size limit. It has no reply.</summary>
+    public sealed record LimitCrossed(BucketName Bucket) : IWireMessage;
+
     /// <param name="Partition">The key's partition.</param>
     /// <param name="Key">The key.</param>
     /// <param name="MaxBytes">The largest state that the reply may have; 0 for no limit.</param>

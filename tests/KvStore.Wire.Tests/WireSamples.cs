@@ -125,6 +125,7 @@ internal static class WireSamples
         ("count", new ReplicaProtocol.CountReplica(Epoch, Partition, Key.Bucket, IsEstimate: true)),
         ("counted", new ReplicaProtocol.ReplicaCounted(A, new KeyTotals(300, 1L << 33, 7, ulong.MaxValue - 1))),
         ("keys-used", new BatchProtocol.KeysUsed(Key.Bucket, [7, 300])),
+        ("limit-crossed", new BatchProtocol.LimitCrossed(Key.Bucket)),
         ("ask-cells",
             new ReplicaProtocol.AskCells(
                 Partition, Key, 77, [new CellRangeQuery(new CellRange(ObjectType.Set, Data.AsMemory(0, 1), Data), 9)])),

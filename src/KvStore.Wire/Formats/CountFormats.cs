@@ -4,7 +4,7 @@ using KvStore.Core.SizeLimits;
 
 namespace KvStore.Wire.Formats;
 
-/// <summary>Messages that count keys and their uses: numbers 104, 105 and 182.</summary>
+/// <summary>Messages that count keys and their uses: numbers 104, 105, 182 and 194.</summary>
 internal static class CountFormats
 {
     public static readonly MessageFormat[] All =
@@ -44,6 +44,10 @@ internal static class CountFormats
             },
             static (ref WireReader reader) =>
                 new(reader.Bucket(), reader.List(UnseenReads.MaxKeys, 1, static (ref WireReader source) => source.Number()))),
+        new MessageFormat<BatchProtocol.LimitCrossed>(
+            194,
+            static (writer, message) => writer.Bucket(message.Bucket),
+            static (ref WireReader reader) => new(reader.Bucket())),
     ];
 
     private static long Sum(ref WireReader reader) => (long)reader.Number(long.MaxValue);

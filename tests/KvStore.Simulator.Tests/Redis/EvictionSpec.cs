@@ -220,6 +220,17 @@ public sealed partial class EvictionSpec : IDisposable
     });
 
     [Fact]
+    public void Every_leader_refuses_within_a_second_of_a_burst_on_one_key() => Run("100k noeviction", async () =>
+    {
+        await Wait(2);
+        await _client.Expect($"SET large {new string('v', 200_000)}", "+OK");
+
+        await Wait(1);
+
+        for (var key = 0; key < 20; key++) await ExpectFull($"SET small{key} 1");
+    });
+
+    [Fact]
     public void Only_a_setting_lets_a_client_change_the_limit() => Run("1GB volatile-ttl", async () =>
     {
         var other = await _cluster.Connect(1);

@@ -10,6 +10,7 @@ internal sealed class BucketUse(BucketDefinition bucket, UseRecord? recent)
 {
     private volatile string? _whyFull;
     private long _written;
+    private bool _isCrossedElsewhere;
 
     public BucketDefinition Bucket => bucket;
 
@@ -40,6 +41,12 @@ internal sealed class BucketUse(BucketDefinition bucket, UseRecord? recent)
     public bool IsOf(BucketDefinition? other) => other is not null
         && other.MaxBytes == bucket.MaxBytes && other.WhenFull == bucket.WhenFull && other.CreatedAt == bucket.CreatedAt
         && other.EvictBy == bucket.EvictBy;
+
+    /// <summary>Records that another node has found the bucket above its limit.</summary>
+    public void OnCrossedElsewhere() => Volatile.Write(ref _isCrossedElsewhere, true);
+
+    /// <summary>Returns whether <see cref="OnCrossedElsewhere"/> was called since the last time.</summary>
+    public bool TakeCrossedElsewhere() => Interlocked.Exchange(ref _isCrossedElsewhere, false);
 
     /// <summary>Records a write. Returns the reason to refuse it, or null.</summary>
     /// <param name="key">Its key.</param>

@@ -21,6 +21,8 @@ internal sealed class BucketUses
     public BucketUse? Of(BucketDefinition? bucket) =>
         bucket is { MaxBytes: > 0 } && _byName.TryGetValue(bucket.Name, out var use) && use.IsOf(bucket) ? use : null;
 
+    public void OnCrossedElsewhere(BucketName bucket) => _byName.GetValueOrDefault(bucket)?.OnCrossedElsewhere();
+
     /// <summary>Returns null unless reads decide which keys the bucket evicts.</summary>
     public UseRecord? RecentIn(BucketName bucket) =>
         _byName is { Count: > 0 } all && all.TryGetValue(bucket, out var use) ? use.Reads : null;

@@ -37,6 +37,9 @@ internal sealed class SizeControl(BucketUse use)
     /// <summary>The bytes that this node has yet to evict.</summary>
     public long Excess { get; private set; }
 
+    /// <summary>Whether the last count has found the bucket above its limit, and the one before it had not.</summary>
+    public bool HasCrossed { get; private set; }
+
     private long Limit => use.Bucket.MaxBytes;
 
     public static bool IsNearlyFull(DiskUse? disk) =>
@@ -57,7 +60,10 @@ internal sealed class SizeControl(BucketUse use)
             : mayCross || !_isCounted ? BusyPeriod
             : written > 0 || use.Bytes > (use.Bucket.Evicts ? 0 : NearlyFull * Limit) ? UsualPeriod
             : IdlePeriod;
-        if (now / period == _countedAt / period) return false;
+
+        // After a burst on few keys, only their leaders know that the bucket may be full.
+        var isOutdated = use.TakeCrossedElsewhere() && use.Bytes <= Limit;
+        if (now / period == _countedAt / period && !isOutdated) return false;
 
         // This count can overtake the writes that have caused it, while they are still being stored.
         if (mayCross && written >= Burst * Limit) _recountUntil = now + BusyPeriod;
@@ -74,6 +80,7 @@ internal sealed class SizeControl(BucketUse use)
     {
         if (isComplete) _completeAt = now;
         _isCounted = isComplete || Math.Abs(now - _completeAt) > IdlePeriod;
+        HasCrossed = bytes > Limit && use.Bytes <= Limit;
         use.Bytes = _isCounted ? bytes : Math.Max(bytes, use.Bytes);
         _behindSince = use.Bytes > RefuseAbove * Limit ? _behindSince ?? now : null;
         use.PeakBytes = Math.Max(use.PeakBytes, use.Bytes);

@@ -29,7 +29,7 @@ internal static class LinkTraffic
         or ReplicaProtocol.MoveStrongData or ReplicaProtocol.StrongDataMoved or HealthProtocol.Probe or HealthProtocol.ProbeReply
         or HealthProtocol.LagReport or AnnouncementProtocol.RegisterInterests or AnnouncementProtocol.Announced
         or PubSubProtocol.PubSubEnvelope or PubSubProtocol.PubSubAck or BatchProtocol.KeysUsed or ImageProtocol.ImageEnvelope
-        or BatchProtocol.CommitParts);
+        or BatchProtocol.CommitParts or BatchProtocol.LimitCrossed);
 
     /// <summary>Returns the number of a request's entries, which are answered separately; 0 if it has none.</summary>
     public static int EntriesOf(IWireMessage request) => request switch

@@ -187,6 +187,7 @@ internal sealed class CoordinatorActor : UntypedActor
             case CommandTurn.Yielded yielded: _pacer.Add(yielded.Take()); break;
             case RequestEnded: _shard.Slots.Release(); break;
             case BatchProtocol.KeysUsed used: _context.Sizes.RecentIn(used.Bucket)?.Touch(used.Hashes.AsSpan()); break;
+            case BatchProtocol.LimitCrossed crossed: _context.Sizes.OnCrossedElsewhere(crossed.Bucket); break;
             case Alarm alarm: OnAlarm(alarm); break;
 
             case LeaderProtocol.FindLeader lookup: _routing.Candidacies.OnLookup(lookup, origin, sender); break;

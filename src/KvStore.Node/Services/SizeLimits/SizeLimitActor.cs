@@ -1,5 +1,6 @@
 using Akka.Actor;
 using KvStore.Core.Identity;
+using KvStore.Core.RollingUpgrade;
 using KvStore.Core.SizeLimits;
 using KvStore.Node.Actors;
 using KvStore.Node.Addresses;
@@ -84,8 +85,20 @@ internal sealed class SizeLimitActor : ReceiveActor, IWithTimers
         if (_own is null || _rest is null) return;
         _countsUntil = TimeSpan.Zero;
         var open = _own.Open.Length + _rest.Open.Length;
-        if (open < _context.Requests.Ring.PartitionCount)
-            _control.OnCounted(_own.Sum.Bytes + _rest.Sum.Bytes + _rest.Rows.Bytes, _own.Sum, Now, isComplete: open == 0);
+        if (open >= _context.Requests.Ring.PartitionCount) return;
+        _control.OnCounted(_own.Sum.Bytes + _rest.Sum.Bytes + _rest.Rows.Bytes, _own.Sum, Now, isComplete: open == 0);
+        if (_control.HasCrossed) AnnounceCrossing();
+    }
+
+    private void AnnounceCrossing()
+    {
+        var requests = _context.Requests;
+        if (!Version7.AnnouncesCrossedLimits(requests.Ring.Level)) return;
+        foreach (var member in requests.Ring.Members)
+        {
+            if (member.Id != requests.Self && requests.IsRoutable(member.Id))
+                requests.Peers.Link(member.Id).Tell(new BatchProtocol.LimitCrossed(_use.Bucket.Name), ActorRefs.NoSender);
+        }
     }
 
     private void Continue()
