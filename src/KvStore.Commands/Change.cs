@@ -23,8 +23,10 @@ internal abstract record Change
     internal static Change? DeletionOf(KeyValue current) => current.MayBeSeen ? Deletion : null;
 
     /// <summary>Returns a change that writes another key's value, expiry and siblings.</summary>
-    internal static Change CopyOf(KeyValue current) => current.Members is { } members
-        ? new PutMembers(members, current.ExpiresAt) { IsPermanent = current.IsPermanent }
+    /// <param name="current">The other key's value.</param>
+    /// <param name="isRename">Whether the same command deletes the other key.</param>
+    internal static Change CopyOf(KeyValue current, bool isRename = false) => current.Members is { } members
+        ? new PutMembers(members, current.ExpiresAt) { IsPermanent = current.IsPermanent, IsRename = isRename }
         : Update(current, current.Bytes) with { Earlier = current.Earlier };
 
     /// <summary>Returns a change that writes a string, and keeps the key's expiry or its lack of one.</summary>
@@ -41,7 +43,7 @@ internal abstract record Change
             Earlier = put.Earlier,
             AwaitsDefaultExpiry = put.ExpiresAt == 0 && !IsPermanent,
         },
-        PutMembers { Members.Count: > 0 } put => KeyValue.Of(put.Members, put.ExpiresAt) with
+        PutMembers { Members.Count: > 0 } put => KeyValue.Of(put.MembersAfter(before), put.ExpiresAt) with
         {
             Version = before.NextVersion,
             AwaitsDefaultExpiry = put.ExpiresAt == 0 && !IsPermanent,
@@ -75,7 +77,18 @@ internal abstract record Change
     /// </summary>
     /// <param name="Members">All of the key's members.</param>
     /// <param name="ExpiresAt">The expiry in Unix milliseconds, or 0 for none.</param>
-    public sealed record PutMembers(Members Members, long ExpiresAt = 0) : Change;
+    public sealed record PutMembers(Members Members, long ExpiresAt = 0) : Change
+    {
+        /// <summary>Whether the members come from a key that the same command deletes, so that they may keep their pages.</summary>
+        public bool IsRename { get; init; }
+
+        /// <summary>Two keys must never share pages, so the large object of another key is otherwise written in full.</summary>
+        internal Members MembersAfter(KeyValue before)
+        {
+            var isOfOtherKey = Members.Origin is { IsLarge: true } origin && origin != before.Members?.Origin;
+            return isOfOtherKey && !IsRename ? Members.AsCopy() : Members;
+        }
+    }
 
     /// <summary>Changes the expiry and keeps the value.</summary>
     /// <param name="At">The expiry in Unix milliseconds, or 0 for none.</param>

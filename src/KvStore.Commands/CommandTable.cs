@@ -34,7 +34,7 @@ internal static class CommandTable
             AnyTypeCommands.All,
             StreamCommands.All, ArrayCommands.All,
             RestrictedCommand.All,
-            FetchKey.All, PatchKey.All, ReadMark.All, RenewIf.All, CommandSequence.All,
+            FetchKey.All, PatchKey.All, CollectionPiece.All, ReadMark.All, RenewIf.All, CommandSequence.All,
         }.SelectMany(list => list).ToFrozenDictionary(command => command.Name);
 
     /// <summary>All commands, sorted by name.</summary>

@@ -1,5 +1,6 @@
 using System.Collections.Frozen;
 using KvStore.Commands.Accounts;
+using KvStore.Commands.Copies;
 using KvStore.Commands.Scripts;
 using KvStore.Commands.Transactions;
 using KvStore.Core.Accounts;
@@ -46,6 +47,9 @@ internal static class FullBucketRule
     {
         if (invocation.Name == "XGROUP")
             return NeedNoRoom.Contains(NamedCommand.Find(invocation.Name, invocation.Arguments[0].Span)!.Name);
+
+        // It is a step of RENAME.
+        if (invocation.Name == CollectionPiece.Writer) return true;
         return NeedNoRoom.Contains(invocation.Name) || CommandTable.Find(invocation.Name)!.Has(CommandFlags.Removes);
     }
 }

@@ -30,7 +30,9 @@ internal static class LossCleanup
         pages.SeekToFirst();
         while (pages.Valid && DataKeys.TryReadPage(pages.Key, out var name))
         {
-            if (!store.Contains(DataKeys.State(partition, name))) DeletePages(batch, partition, name);
+            var isClaim = pages.Key.SequenceEqual(DataKeys.Page(partition, name, PageClaims.Page));
+            var owner = isClaim && Key.TryCreate(pages.Value.ToArray(), out var claimant, out _) ? claimant : name.Key;
+            if (!MayUse(store, partition, name with { Key = owner }, name.Key)) DeletePages(batch, partition, name);
             pages.Seek(DataKeys.Page(partition, name, long.MaxValue));
         }
     }
@@ -58,9 +60,14 @@ internal static class LossCleanup
         for (states.SeekToFirst(); states.Valid; states.Next())
         {
             if (!SiblingSetCodec.TryRead(states.Value.ToArray(), out var set) || !set.Cells.IsLarge
-                || !DataKeys.TryReadState(states.Key, out _, out var name) || !lost.ReachesPages(partition, name)
-                || HasAllPages(set.Cells.On(pages, name)))
+                || !DataKeys.TryReadState(states.Key, out _, out var key))
                 continue;
+            var name = key with { Key = set.Cells.Layout!.NameAt(key.Key) };
+            if (!lost.ReachesPages(partition, name)) continue;
+
+            // Without its claim, the pages of a renamed object would be overwritten by the next object at its former key.
+            var lacksClaim = set.Cells.Layout.Name is not null && !PageClaims.IsClaimed(pages, name);
+            if (!lacksClaim && HasAllPages(set.Cells.On(pages, key))) continue;
             batch.Delete(states.Key);
             DeletePages(batch, partition, name);
         }
@@ -68,6 +75,11 @@ internal static class LossCleanup
 
     public static void DeletePages(WriteBatch batch, PartitionId partition, BucketKey name) =>
         batch.DeleteRange(DataKeys.Page(partition, name, 0), DataKeys.Page(partition, name, long.MaxValue));
+
+    /// <summary>Whether a key's record references the pages under a name, or cannot be decoded.</summary>
+    private static bool MayUse(LsmStore store, PartitionId partition, BucketKey key, Key name) =>
+        store.Get(DataKeys.State(partition, key)) is { } record
+        && (!SiblingSetCodec.TryRead(record, out var state) || state.Cells.Layout?.NameAt(key.Key) == name);
 
     private static bool HasAllPages(CellMap cells)
     {

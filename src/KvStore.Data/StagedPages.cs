@@ -1,4 +1,5 @@
 using KvStore.Core.Causality;
+using KvStore.Core.Cells;
 using KvStore.Core.Identity;
 using KvStore.Storage;
 
@@ -23,7 +24,15 @@ internal static class StagedPages
                 if (!DataKeys.TryReadStagingMark(marks.Key, out var name)) continue;
                 if (store.Get(DataKeys.State(partition, name)) is { } record && !SiblingSetCodec.TryRead(record, out state))
                     continue;
-                left.Add((DataKeys.Page(partition, name, state.Cells.NextPage), DataKeys.Page(partition, name, long.MaxValue)));
+
+                // The mark holds the name of the pages, unless that is the key.
+                var under = Key.TryCreate(marks.Value.ToArray(), out var other, out _) ? name with { Key = other } : name;
+                var layout = state.Cells.Layout?.NameAt(name.Key) == under.Key ? state.Cells.Layout : null;
+
+                // A full disk has kept the mark from being removed, and the object has been renamed since.
+                var isOfOtherKey = layout is null && store.Contains(DataKeys.Page(partition, under, PageClaims.Page));
+                var first = DataKeys.Page(partition, under, layout?.Next ?? PageLayout.First);
+                if (!isOfOtherKey) left.Add((first, DataKeys.Page(partition, under, long.MaxValue)));
                 left.Add((marks.Key.ToArray(), [.. marks.Key, 0]));
             }
         }

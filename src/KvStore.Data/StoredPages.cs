@@ -21,6 +21,8 @@ internal sealed class StoredPages(LsmStore store, NodeId holder, PartitionId par
 
     public bool HasRanges => Level is { } level && Version7.RemovesRanges(level());
 
+    public bool HasRenames => Level is { } level && Version7.RenamesInPlace(level());
+
     public byte[]? Read(BucketKey key, long page)
     {
         try

@@ -151,6 +151,7 @@ public sealed class CommandsSpec(ThreeNodes nodes) : SharedClusterSpec(nodes)
             await Done("plan");
             Assert.Contains("is staged already", (await Cluster.Kv("remove", id)).Errors, StringComparison.Ordinal);
             Assert.Equal(0, (await Programs.Kv(["leave", id, .. atThird])).ExitCode);
+            Assert.Contains("staged at several nodes", (await Cluster.Kv("plan")).Errors, StringComparison.Ordinal);
             await Done("clear");
             Assert.Equal(1, (await Programs.Kv(["plan", .. atSecond])).ExitCode);
             Assert.Equal(1, (await Programs.Kv(["plan", .. atThird])).ExitCode);

@@ -50,6 +50,17 @@ public sealed class KeyVerbsSpec(OneNode node)
     }
 
     [Fact]
+    public async Task A_sibling_is_refused_in_a_bucket_that_keeps_only_the_latest_value()
+    {
+        await node.Cluster.Api(1).Put("buckets/latest?policy=lww");
+        (await node.Cluster.Kv("put", "k", "old", "--bucket", "latest")).EnsureSuccess("kv put");
+
+        Assert.Equal(2, (await node.Cluster.Kv("put", "k", "new", "--sibling", "--bucket", "latest")).ExitCode);
+
+        Assert.Equal("old", (await node.Cluster.Kv("get", "k", "--bucket", "latest")).Output);
+    }
+
+    [Fact]
     public async Task A_watch_begins_with_look_again_and_prints_the_changes_of_its_prefix()
     {
         var watching = node.Cluster.Kv("watch", "watched:", "--prefix", "--count", "1", "--json");

@@ -24,12 +24,12 @@ internal sealed class ImportedPages(NodeId holder) : IPageStore, IDisposable
     public void Apply(PageBatch batch)
     {
         // A later part can overwrite members with shorter values, until the object is small again.
-        if (batch.DeletesFrom is { } first)
+        foreach (var (_, first, _) in batch.DeletedRanges)
         {
-            Invariant.Check(first == PageLayout.First, "only a fetch keeps some of the pages");
+            Invariant.Check(first == PageLayout.First, "a store without ranges deletes only whole objects");
             Clear();
         }
-        foreach (var (page, bytes) in batch.Pages) Write(page, bytes ?? []);
+        foreach (var (_, page, bytes) in batch.Pages) Write(page, bytes ?? []);
     }
 
     /// <summary>Makes room for the next object.</summary>

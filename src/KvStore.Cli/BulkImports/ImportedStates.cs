@@ -77,10 +77,11 @@ internal sealed class ImportedStates(ImportedDots dots, long now) : IDisposable
 
         var expiresAt = entry.Rows[0].ExpiryIn(bucket, now);
         var written = ObjectWrites.Write(_object, members, expiresAt, new CellWrite(NextDot(), _timestamp));
-        var changes = new PageBatch();
-        var cells = changes.ToStoredForm(_object.Cells, written.Cells, SmallObjectBytes, _pages.Holder);
+        var name = new BucketKey(bucket.Name, entry.Rows[0].Key);
+        var changes = new PageBatch(_pages, name);
+        var cells = changes.ToStoredForm(_object.Cells, written.Cells, SmallObjectBytes);
         _pages.Apply(changes);
-        _object = written.With(cells.On(_pages, new BucketKey(bucket.Name, entry.Rows[0].Key)));
+        _object = written.With(cells.On(_pages, name));
         return _object;
     }
 }

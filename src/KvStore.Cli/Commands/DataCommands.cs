@@ -5,6 +5,7 @@ using System.Text.Unicode;
 using KvStore.Cli.Nodes;
 using KvStore.Cli.Output;
 using KvStore.Client;
+using KvStore.Core.Buckets;
 using KvStore.Core.Identity;
 
 namespace KvStore.Cli.Commands;
@@ -51,6 +52,7 @@ internal static class DataCommands
                 options = options with { Quorum = await request.QuorumOf(parsed, client, options.Bucket) };
                 if (strong is null)
                 {
+                    if (parsed.GetValue(sibling)) await RequireSiblings(client, options.Bucket ?? BucketName.Default);
                     return await Write(verbContext, () =>
                         parsed.GetValue(absent) ? client.PutIfAbsentAsync(key, bytes, options, verbContext.Cancelled)
                         : seen is { } read ? client.PutIfUnchangedAsync(key, bytes, read, options, verbContext.Cancelled)
@@ -72,6 +74,14 @@ internal static class DataCommands
                     verbContext, await Checked(() => strong.WriteAsync(key, bytes, terms, verbContext.Cancelled)));
             },
             [.. name.All, value, context, version, absent, unchanged, sibling, ttl, .. request.All]);
+    }
+
+    private static async Task RequireSiblings(KvClient client, BucketName bucket)
+    {
+        if ((await client.GetRingAsync()).Buckets.Find(bucket) is not { Policy: BucketPolicy.LastWriterWins }) return;
+        throw new CliException(
+            ExitCode.Usage,
+            $"bucket '{bucket}' keeps only the latest value, so --sibling would replace it; nothing was done. Leave it out.");
     }
 
     private static Command Delete()

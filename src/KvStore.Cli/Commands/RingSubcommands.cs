@@ -39,6 +39,14 @@ internal static class RingSubcommands
                         $"node {local.Index} does not answer, and may still have staged changes. Run {Installation.Kv} clear "
                         + "again when it does.");
             }
+            foreach (var waiting in cluster.Nodes.Select(node => node.Local).OfType<LocalNode>())
+            {
+                var isMember = waiting.Id == status.Text("node_id") || others.Contains(waiting.Id);
+                if (isMember || !NodeProcess.IsRunning(waiting)) continue;
+                HttpVerb.Remark(
+                    $"node {waiting.Index} runs and is not a member. If it asks to join, that is staged again within seconds. "
+                    + $"{Installation.Kv} play kill {waiting.Index} stops it.");
+            }
             return HttpVerb.Say(context, answer, _ => "nothing is staged any more");
         }
     }

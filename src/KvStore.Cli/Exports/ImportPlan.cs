@@ -41,7 +41,7 @@ internal sealed class ImportPlan(Stream file, ImportOptions options, ImportTarge
         "Keys were imported, so they may lack the effects of events or include some twice."u8.ToArray();
 
     private readonly SortedSet<BucketName> _buckets = [];
-    private readonly SortedSet<int> _databases = [];
+    private readonly List<BucketName> _sources = [];
     private readonly Dictionary<BucketName, DataVolume> _volumes = [];
 
     /// <summary>One bit per selected key, in file order, set if the key is repeated later or rejected.</summary>
@@ -154,7 +154,13 @@ internal sealed class ImportPlan(Stream file, ImportOptions options, ImportTarge
             if (diagnostics.Mistakes.Count == 0) take(entry, isRefused);
         }
         if (diagnostics.Mistakes.Count > 0) return diagnostics;
-        foreach (var bucket in absent) diagnostics.Note($"The file has no key of bucket '{bucket}', which --bucket names.");
+        foreach (var bucket in absent)
+        {
+            // An empty bucket leaves no trace in an export, but a name that the cluster does not know either is mistyped.
+            if (BucketName.TryCreate(bucket, out var name, out _) && target.Bucket(name) is not null)
+                diagnostics.Note($"The file has no key of bucket '{bucket}', which --bucket names.");
+            else diagnostics.Mistake($"Neither the file nor the cluster has the bucket '{bucket}'. Correct --bucket.");
+        }
         Keys = selected - refused;
         Refused = diagnostics.Refused;
         return diagnostics;
@@ -345,9 +351,15 @@ internal sealed class ImportPlan(Stream file, ImportOptions options, ImportTarge
     {
         var (name, rows) = entry;
         var isNew = _buckets.Add(name);
-        if (options.Into is not null && rows[0].Database is { } database && _databases.Add(database) && _databases.Count == 2)
-            return $"--into would merge the databases {_databases.Min} and {_databases.Max}. "
-                + $"Import one at a time, as with --bucket {rows[0].Bucket}.";
+        var source = rows[0].Bucket ?? BucketName.Default;
+        if (options.Into is not null && _sources.Count < 2 && !_sources.Contains(source))
+        {
+            // The keys that both have would count as repeated, and all but the last would be left out.
+            _sources.Add(source);
+            if (_sources.Count == 2)
+                return $"--into would merge the buckets '{_sources[0]}' and '{source}'. "
+                    + $"Import one at a time, as with --bucket {source}.";
+        }
         return !isNew ? null
             : name.IsReserved ? $"Bucket '{name}' is reserved for internal use. Use another one."
             : target.Account.Refusal(Access.InBucket(Role.Write, name)) is { } denied ? denied

@@ -83,20 +83,29 @@ internal sealed class ClusterAccess
     /// Like <see cref="AnyNode"/>, but prefers a local node that has staged changes, so that they all stay in one plan. The first
     /// node may have been down when they were staged.
     /// </summary>
+    /// <exception cref="CliException">Several have, so kv commit could start other changes than kv plan has shown.</exception>
     public async Task<(NodeHttpClient Endpoint, JsonElement Status)> StagingNode(CancellationToken cancelled)
     {
         var first = await AnyNode(cancelled);
         if (Layout is null) return first;
         var members = (await first.Endpoint.Get("/v1/ring", cancelled)).Items("members");
         var reachable = members.Where(member => member.Text("reachable") != "no").Select(member => member.Text("node_id"));
+        List<(NodeTarget Node, JsonElement Status, string Changes)> staging = [];
         foreach (var node in Nodes.IntersectBy(reachable, node => node.Local!.Id))
         {
             var ring = await Ask(node, HttpMethod.Get, "/v1/ring", cancelled);
             if (ring?.Items("staged").Any() != true || await StatusOf(node, cancelled) is not { } status) continue;
-            first.Endpoint.Dispose();
-            return (ClientOf(node), status);
+            staging.Add((node, status, string.Join(", ", ring.Value.Items("staged"))));
         }
-        return first;
+
+        if (staging.Count == 0) return first;
+        first.Endpoint.Dispose();
+        if (staging is [var only]) return (ClientOf(only.Node), only.Status);
+        var places = staging.Select(one => $"node {one.Node.Local!.Index} has {one.Changes}");
+        throw new CliException(
+            ExitCode.Failed,
+            $"changes are staged at several nodes: {string.Join("; ", places)}. Nothing was changed. "
+            + $"Discard them all with {Installation.Kv} clear and stage them again, or choose one node with --node.");
     }
 
     /// <summary>Limits <see cref="Covered"/> to the first node that responds.</summary>

@@ -42,6 +42,7 @@ internal sealed class MergedBackup(SavedCluster saved, RestoreSelection selectio
     public (CopyMerge Merge, IEnumerable<RestoredKey> Keys) Read(BackupPart part)
     {
         var (merge, keys) = ReadMerged(part);
+        keys = keys.Where(static key => !StagingKeys.Contains(key.Key.Span));
         return (merge, selection.DropsExpiry ? keys.Select(key => ExpiryRemoval.Apply(key, wallMilliseconds)) : keys);
     }
 
@@ -95,7 +96,9 @@ internal sealed class MergedBackup(SavedCluster saved, RestoreSelection selectio
         {
             var stored = copy.States(part, selection.Takes);
             if (committed.Count == 0) return stored;
-            return copy.Guarded(CommittedResults.MergeInto(description, stored, committed, selection.Takes));
+            return copy.Guarded(CommittedResults.MergeInto(description, stored, committed, selection.Takes, StateOf));
+
+            SiblingSet StateOf(Key key) => copy.States(part, key.Equals).FirstOrDefault().Held ?? SiblingSet.Empty;
         }
 
         bool MayRestore(RestoredKey key)

@@ -38,6 +38,9 @@ internal sealed class ReadDiagnostics(Action<string>? skip = null)
 
     public void Mistake(long line, string what) => _mistakes.Add($"{Unit} {line}: {what}");
 
+    /// <summary>Reports a mistake that belongs to no line.</summary>
+    public void Mistake(string what) => _mistakes.Add(what);
+
     /// <summary>Reports a key that is well-formed but cannot be stored.</summary>
     public void Refuse(long line, string why, string? key = null)
     {

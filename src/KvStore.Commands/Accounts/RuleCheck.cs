@@ -1,5 +1,6 @@
 using System.Text;
 using KvStore.Commands.Calls;
+using KvStore.Commands.Copies;
 using KvStore.Commands.Expiries;
 using KvStore.Commands.Objects;
 using KvStore.Commands.Streams;
@@ -61,7 +62,7 @@ internal static class RuleCheck
         WriteIf.Name => [command.MayStoreValue ? "SET" : "DEL"],
         // Only the leader knows the key's type.
         "KV.MEMBERS" => ["HGETALL", "LRANGE", "SMEMBERS", "ZRANGE", "XRANGE", "ARSCAN"],
-        ExportPage.Command or ExportPage.IdCommand or "KV.FETCH" => ["DUMP"],
+        ExportPage.Command or ExportPage.IdCommand or "KV.FETCH" or CollectionPiece.Reader => ["DUMP"],
         "KV.HNEXTTTL" => ["HPTTL"],
         StreamRead.LastIdCommand => ["XREAD"],
         ListMove.Condition => ["LINDEX"],

@@ -35,6 +35,9 @@ internal sealed class CopyEvaluation(
     /// <summary>Whether the bucket has a default time to live.</summary>
     public bool HasDefaultTtl { get; init; }
 
+    /// <summary>Whether a large RENAME ends with <see cref="CopyLimits.NeedsPieces"/>.</summary>
+    public bool RenamesInPieces { get; init; }
+
     /// <summary>The commands that have finished, in order.</summary>
     public List<CopyResult> Results { get; } = [];
 
@@ -141,6 +144,9 @@ internal sealed class CopyEvaluation(
 
     private CopyStep Plan(long expiryTime)
     {
+        var isRename = RenamesInPieces && commands is [{ Invocation.Name: "RENAME" or "RENAMENX" }];
+        if (isRename && _changed.Values.Any(static value => value.Members?.Bytes > CopyLimits.MaxRenamedAtOnce))
+            return new CopyStep.Refuse(CopyLimits.NeedsPieces);
         var bytes = _changed.Sum(change => PatchKey.SizeOf(change.Key.Value, change.Value))
             + _used.Sum(copy => 2L * copy.Name.Length);
         if (bytes > CopyLimits.MaxChangedBytes) return new CopyStep.Refuse(CopyLimits.TooLarge);

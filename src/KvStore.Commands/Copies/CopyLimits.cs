@@ -12,6 +12,12 @@ internal static class CopyLimits
     /// <summary>The bytes of its changes. The margin leaves room for the rest of a step.</summary>
     public const int MaxChangedBytes = CommandLimits.MaxAtomicBytes - (1024 * 1024);
 
+    /// <summary>The size of a collection above which RENAME copies it in pieces, so that no step takes long.</summary>
+    public const int MaxRenamedAtOnce = 1024 * 1024;
+
+    /// <summary>Ends the evaluation of such a RENAME. No client receives it.</summary>
+    public static readonly Reply.Error NeedsPieces = new("PIECES", "the collection must be copied in pieces");
+
     public static readonly Reply.Error TooLarge = new(
         "ERR",
         $"the command moves too much data between partitions (the limit is {MaxFetchedBytes} bytes read and {MaxChangedBytes} "

@@ -63,6 +63,10 @@ internal sealed record PatchKey(ReadOnlyMemory<byte> Key, ReadOnlyMemory<byte> E
         return new Invocation(Name, [key, fields.Written]);
     }
 
+    /// <summary>Returns a patch that deletes a key, and publishes a keyspace event of this name.</summary>
+    public static Invocation Deletion(ReadOnlyMemory<byte> key, ReadOnlySpan<byte> keyEvent) =>
+        new(Name, [.. Of(key, KeyValue.Nothing, KeyValue.Nothing).Arguments, keyEvent.ToArray()]);
+
     /// <summary>
     /// Returns a patch that follows the one for this value, and exempts it from the default time to live. It changes no content.
     /// </summary>

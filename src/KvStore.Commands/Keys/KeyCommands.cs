@@ -52,7 +52,7 @@ internal static class KeyCommands
         if (ifAbsent && keys.Find(to, at.ExpiryTime).Exists) return Reply.Zero;
         if (!from.Span.SequenceEqual(to.Span))
         {
-            keys.Apply(to, Change.CopyOf(current));
+            keys.Apply(to, Change.CopyOf(current, isRename: true));
             keys.Apply(from, Change.Deletion);
         }
         return ifAbsent ? Reply.One : Reply.Ok;

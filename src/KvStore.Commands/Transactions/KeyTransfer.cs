@@ -46,7 +46,7 @@ internal sealed record KeyTransfer(
 
     /// <summary>Its first reply is the content.</summary>
     public Invocation SourcePart => IsMove
-        ? Transaction.Of([], [ReadContent, Patch(Source, ChangeTo(KeyValue.Nothing), "move_from"u8)])
+        ? Transaction.Of([], [ReadContent, PatchKey.Deletion(Source, "move_from"u8)])
         : Transaction.Of([], [ReadContent]);
 
     /// <summary>Reserves the destination, and replies whether it exists.</summary>

@@ -50,6 +50,9 @@ internal sealed class CopyAttempt(
     /// <summary>The memory to which it charges its copies, patches and replies.</summary>
     public required CopyMemory Memory { get; init; }
 
+    /// <inheritdoc cref="CopyEvaluation.RenamesInPieces"/>
+    public bool RenamesInPieces { get; init; }
+
     /// <summary>Why the attempt has failed; null after a conflict, which has changed nothing.</summary>
     public Problem? Problem { get; private set; }
 
@@ -76,6 +79,7 @@ internal sealed class CopyAttempt(
         var evaluation = new CopyEvaluation(calls.ConvertAll(call => (call.Command, call.Invocation)), copies, IsLarge)
         {
             KeepsSlots = calls[0].Origin is { KeepsSlots: true },
+            RenamesInPieces = RenamesInPieces,
             HasDefaultTtl = calls[0].Bucket.DefaultTtl is not null,
             Full = gateway.Sizes.Of(calls[0].Bucket)?.WhyFull is { } reason ? ReceivedCommand.FullError(reason) : null,
         };

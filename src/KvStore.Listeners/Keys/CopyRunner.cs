@@ -73,7 +73,11 @@ internal sealed class CopyRunner(KeyValueGateway gateway, Func<Ring> ring, Local
                 Listings = turn?.Listings ?? ListingTurn.NewListings(bucket),
                 FetchesSiblings = Version7.MovesSiblings(current.Level),
             };
-            using var attempt = new CopyAttempt(gateway, local, calls, copies, listing, turn) { Memory = memory };
+            using var attempt = new CopyAttempt(gateway, local, calls, copies, listing, turn)
+            {
+                Memory = memory,
+                RenamesInPieces = Version7.RenamesInPlace(current.Level),
+            };
             if (holds || gate is not { } passed || !_gates.IsInUse(passed) || await attempt.Hold(passed))
             {
                 if (!holds && !lists && waits == 0) extend();

@@ -1,5 +1,6 @@
 using KvStore.Commands;
 using KvStore.Commands.Codecs;
+using KvStore.Commands.Copies;
 using KvStore.Commands.Transactions;
 using KvStore.Core.Buckets;
 using KvStore.Core.Calls;
@@ -75,7 +76,7 @@ internal sealed class MultiKeyRunner(KeyValueGateway gateway, Func<Ring> ring, K
         }
 
         if (origin is { KeepsSlots: true }) return problem;
-        return await RunOnCopies(bucket, command, invocation, origin, cancelled);
+        return await RunApart(bucket, command, invocation, origin, cancelled);
     }
 
     /// <summary>Whether the keys are valid, colocated, and few enough for one command.</summary>
@@ -127,6 +128,24 @@ internal sealed class MultiKeyRunner(KeyValueGateway gateway, Func<Ring> ring, K
         return outcome.Problem is { Code: "UNKNOWN" } lost && !CommandTable.Find(invocation.Name)!.IsWrite
             ? new Problem("TRYAGAIN", $"{lost.Cause}; nothing was changed, try again")
             : outcome;
+    }
+
+    /// <summary>Runs a command on copies of its keys, unless it renames a large collection.</summary>
+    private async Task<Outcome<Reply>> RunApart(
+        BucketDefinition bucket, ParsedCommand command, Invocation invocation, CommandOrigin? origin, CancellationToken cancelled)
+    {
+        for (var attempt = 0; attempt < StagedRename.MaxAttempts; attempt++)
+        {
+            // This also finds out that the source of a failed attempt has become small, or is gone.
+            var copied = await RunOnCopies(bucket, command, invocation, origin, cancelled);
+            if (copied.Problem?.Code != CopyLimits.NeedsPieces.Code) return copied;
+            origin?.Partitions = 2;
+
+            // The first attempt lets other clients use the source. Later ones reserve it, so that writers cannot starve them.
+            var rename = new StagedRename(gateway, ring(), bucket, invocation) { ReservesSource = attempt > 0 };
+            if (await rename.Run(cancelled) is { } renamed) return renamed;
+        }
+        return StagedRename.Interrupted;
     }
 
     private Task<Outcome<Reply>> RunOnCopies(

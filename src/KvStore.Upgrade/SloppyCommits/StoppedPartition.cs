@@ -69,10 +69,10 @@ internal sealed class StoppedPartition
         LossCleanup.DeleteDerived(batch, Id);
         foreach (var (name, state) in states)
         {
-            var pages = new PageBatch();
-            var stored = state.With(pages.ToStoredForm(CellMap.None, state.Cells, SmallObjectBytes, node.Id));
+            var pages = new PageBatch(new StoredPages(node.Store, node.Id, Id), name);
+            var stored = state.With(pages.ToStoredForm(CellMap.None, state.Cells, SmallObjectBytes));
             LossCleanup.DeletePages(batch, Id, name);
-            foreach (var (number, page) in pages.Pages) batch.Put(DataKeys.Page(Id, name, number), page);
+            foreach (var (_, number, page) in pages.Pages) batch.Put(DataKeys.Page(Id, name, number), page);
             var bytes = new byte[SiblingSetCodec.MaxSize(stored)];
             batch.Put(DataKeys.State(Id, name), bytes.AsSpan(0, SiblingSetCodec.Write(bytes, stored)));
         }

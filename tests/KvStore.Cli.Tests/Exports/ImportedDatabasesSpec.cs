@@ -34,7 +34,9 @@ public sealed class ImportedDatabasesSpec
     public void Only_one_database_at_a_time_goes_into_another_bucket()
     {
         var into = TestImport.Usual with { Into = BucketName.Create("db5") };
-        new TestImport(Utf8(Dump), into).AssertMistake("line 2: --into would merge the databases 0 and 1");
+        new TestImport(Utf8(Dump), into).AssertMistake("line 2: --into would merge the buckets 'default' and 'db1'");
+        new TestImport(Utf8("bucket,key,value\ndb3,k,three\ndb4,k,four"), into)
+            .AssertMistake("line 3: --into would merge the buckets 'db3' and 'db4'");
         Assert.Equal(["db5 mode=test"], Keys(Dump, into with { Filter = new KeySelection(["db1"], []) }));
     }
 

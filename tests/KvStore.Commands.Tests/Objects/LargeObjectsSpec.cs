@@ -101,15 +101,15 @@ public sealed class LargeObjectsSpec
             Cell[] cells = [.. Enumerable.Range(0, Count).Select(i => type == ObjectType.List
                 ? new Cell(ListPosition.Of(i, 0), TestKeys.Bytes($"{i}"), write)
                 : new Cell(TestKeys.Bytes($"{i:D5}"), type == ObjectType.Set ? default : Score.Write(i), write))];
-            var batch = new PageBatch();
-            (_type, _digest) =
-                (type, batch.ToStoredForm(CellMap.None, CellMap.Of(of => of == type ? cells : []), smallBytes: 0, Holder));
-            Pages = batch.Pages.ToDictionary();
+            var batch = new PageBatch(this, new BucketKey(BucketName.Default, Key.Of("k")));
+            _type = type;
+            _digest = batch.ToStoredForm(CellMap.None, CellMap.Of(of => of == type ? cells : []), smallBytes: 0);
+            Pages = batch.Pages.ToDictionary(page => page.Page, page => page.Bytes);
         }
 
         public NodeId Holder => new(1, 1);
 
-        public Dictionary<long, byte[]?> Pages { get; }
+        public Dictionary<long, byte[]?> Pages { get; } = [];
 
         public PageReadBudget? ReadBudget { get; init; }
 

@@ -88,16 +88,15 @@ public sealed class LargeStreamSpec
     private sealed class Disk : IPageStore
     {
         private readonly CellMap _digest;
-        private readonly Dictionary<long, byte[]?> _pages;
+        private readonly Dictionary<long, byte[]?> _pages = [];
 
         public Disk()
         {
             var write = new CellWrite(new Dot(new Incarnation(Holder, 1), 1), new HybridTimestamp(1));
             Cell[] cells = [.. Content.ToMembers()!.From(0).Select(member => new Cell(member.Name, member.Value, write))];
-            var batch = new PageBatch();
-            _digest = batch.ToStoredForm(
-                CellMap.None, CellMap.Of(type => type == ObjectType.Stream ? cells : []), smallBytes: 0, Holder);
-            _pages = batch.Pages.ToDictionary();
+            var batch = new PageBatch(this, new BucketKey(BucketName.Default, Key.Of("k")));
+            _digest = batch.ToStoredForm(CellMap.None, CellMap.Of(type => type == ObjectType.Stream ? cells : []), smallBytes: 0);
+            _pages = batch.Pages.ToDictionary(page => page.Page, page => page.Bytes);
         }
 
         public NodeId Holder => new(1, 1);

@@ -113,7 +113,8 @@ public sealed class ConditionalChangeSpec
             Store(_leader, KeyOf(0), Single(B, 2));
             Cell[] fields = [new(new byte[1], new byte[1], new CellWrite(Dot(B, 1), new HybridTimestamp(1)))];
             var cells = CellMap.Of(type => type == ObjectType.Hash ? fields : []);
-            replica.Plant(KeyOf(0), Single(B, 1).With(new PageBatch().ToStoredForm(CellMap.None, cells, smallBytes: 0, A)));
+            var pages = new PageBatch(new PartReplica(A), KeyOf(0));
+            replica.Plant(KeyOf(0), Single(B, 1).With(pages.ToStoredForm(CellMap.None, cells, smallBytes: 0)));
         }
         AssertRefuses(replica, () => leads ? Run(replica, Batch()) : Offer(replica));
     }

@@ -93,7 +93,7 @@ public sealed class FieldExpirySpec
 
         rows.Wait(TimeSpan.FromMilliseconds(1));
         Assert.Equal((0, (null, 2UL)), (rows.Count(), rows.Get("k")));
-        Assert.Empty(rows.Disk.Scan(rows.Bucket.Pages(PartitionLogs.LogWorld.KeyOf("k").Key)));
+        Assert.Empty(rows.PagesUnder("k"));
     }
 
     private static void InBothForms(Action<TestReplicaSet, TestReplica, TestReplica> story) =>

@@ -102,7 +102,7 @@ internal sealed class TestReplica : IPageStore
 
     public byte[]? Read(BucketKey key, long page)
     {
-        PagesRead.Add(page);
+        if (page != PageClaims.Page) PagesRead.Add(page);
         return Pages.GetValueOrDefault(page);
     }
 
@@ -177,7 +177,7 @@ internal sealed class TestReplica : IPageStore
         if (effect is ReplicaEffect.PageLost) Replica.OnPageLost(SomeKey, Now, Effects);
         if (effect is ReplicaEffect.Fetch fetch) Drive(fetch.Cells);
         if (effect is not ReplicaEffect.Store store) return;
-        Write(store.Pages ?? new PageBatch());
+        if (store.Pages is { } pages) Write(pages);
         (_isUnreadable, State) = (false, Travel(store.Set));
         Replica.OnStored(store.Ticket, Now, Effects);
     }
@@ -209,13 +209,13 @@ internal sealed class TestReplica : IPageStore
 
     private void Write(PageBatch batch)
     {
-        foreach (var page in batch.DeletesFrom is { } first ? Pages.Keys.Where(page => page >= first).ToList() : [])
-            Pages.Remove(page);
-        foreach (var (from, end) in batch.DeletedRanges)
+        foreach (var (_, from, end) in batch.DeletedRanges)
         {
-            for (var page = from; page < end; page++) Assert.True(Pages.Remove(page));
+            var deleted = Pages.Keys.Where(page => page >= from && page < end).ToList();
+            if (end != long.MaxValue) Assert.Equal(end - from, deleted.Count);
+            foreach (var page in deleted) Pages.Remove(page);
         }
-        foreach (var (page, bytes) in batch.Pages)
+        foreach (var (_, page, bytes) in batch.Pages)
         {
             if (bytes is null) Pages.Remove(page);
             else Pages[page] = bytes;

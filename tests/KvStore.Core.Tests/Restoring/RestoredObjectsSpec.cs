@@ -145,7 +145,8 @@ public sealed class RestoredObjectsSpec
             ReadCells = (key, cells, type) => cells.On(behind, key).All(type),
         };
         var (name, state) =
-            Assert.Single(CommittedResults.MergeInto(copy, [(Nodes.SomeKey.Key, behind.State)], [second, first], _ => true));
+            Assert.Single(CommittedResults.MergeInto(
+                copy, [(Nodes.SomeKey.Key, behind.State)], [second, first], _ => true, stateOf: _ => behind.State));
         var merge = new CopyMerge(BucketDefinition.Default(3), Nodes.Settled(), [copy], saved.Wall);
         Write(Leader, Assert.Single(merge.Merge(name, [state])));
         Assert.Equal(author.Shown, Leader.Shown);

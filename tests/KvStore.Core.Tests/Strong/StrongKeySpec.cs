@@ -167,7 +167,7 @@ public sealed class StrongKeySpec
                 Assert.Equal(model.Count(set => set.Count > 0), rows.Count());
             }
             rows.Run(new Edit(["x", "y"], _ => [default(StrongValue), default(StrongValue)]));
-            Assert.All(["x", "y"], (string name) => Assert.Empty(rows.Disk.Scan(rows.Bucket.Pages(LogWorld.KeyOf(name).Key))));
+            Assert.All(["x", "y"], (string name) => Assert.Empty(rows.PagesUnder(name)));
         });
     }
 

@@ -30,6 +30,12 @@ internal sealed class StrongRows
 
     public BucketRows Bucket => new(Ring.Buckets.Find(LogWorld.Bucket.Name)!);
 
+    public IEnumerable<Row> PagesUnder(string name)
+    {
+        var key = LogWorld.KeyOf(name).Key;
+        return Disk.Scan(new RowRange(Bucket.Page(key, 0), Bucket.Page(key, long.MaxValue)));
+    }
+
     public LogResult Run(IRowFunction function, CallIdentity? identity = null) => Run([(function, identity)])[0];
 
     public LogResult[] Run(IEnumerable<(IRowFunction Function, CallIdentity? Identity)> calls)

@@ -14,22 +14,37 @@ using static KvStore.Core.Tests.Nodes;
 
 namespace KvStore.Core.Tests.Transactions;
 
-/// <summary>A real replica with one user key and its parts, on a disk that stores at once. States pass the codec.</summary>
+/// <summary>A real replica with user keys and their parts, on a disk that stores at once. States pass the codec.</summary>
 internal sealed class PartReplica : IPageStore
 {
     public static readonly RingEpoch Epoch = new(1, 1);
 
     private readonly Dictionary<BucketKey, SiblingSet> _disk = [];
-    private readonly Dictionary<long, byte[]?> _pages = [];
+    private readonly Dictionary<(Key Name, long Page), byte[]> _pages = [];
+    private readonly ReplicaOptions _options;
     private uint _incarnations;
 
-    public PartReplica(NodeId node)
+    public PartReplica(NodeId node, ReplicaOptions? options = null)
     {
         Holder = node;
+        _options = options ?? new ReplicaOptions();
         Start(ReplicaMeta.New with { Fence = Epoch }, isClean: false);
     }
 
     public NodeId Holder { get; }
+
+    public bool HasRenames { get; init; } = true;
+
+    /// <summary>Returns the replica from which a fetch reads; null if it is unreachable.</summary>
+    public Func<NodeId, PartReplica?> Reach { get; set; } = _ => null;
+
+    /// <summary>The number of fetches that have begun.</summary>
+    public int Fetches { get; private set; }
+
+    /// <summary>The pages that were read, or looked for.</summary>
+    public HashSet<(Key Name, long Page)> PagesRead { get; } = [];
+
+    public IEnumerable<(Key Name, long Page)> Pages => _pages.Keys;
 
     public Replica Replica { get; private set; } = null!;
 
@@ -48,7 +63,13 @@ internal sealed class PartReplica : IPageStore
 
     public SiblingSet StateOf(BucketKey key) => _disk.GetValueOrDefault(key, SiblingSet.Empty);
 
-    public byte[]? Read(BucketKey key, long page) => _pages.GetValueOrDefault(page);
+    public CellMap CellsOf(BucketKey key) => StateOf(key).Cells.On(this, key);
+
+    public byte[]? Read(BucketKey key, long page)
+    {
+        PagesRead.Add((key.Key, page));
+        return _pages.GetValueOrDefault((key.Key, page));
+    }
 
     public void Restart(bool isClean)
     {
@@ -67,7 +88,13 @@ internal sealed class PartReplica : IPageStore
     /// <summary>Runs one call as the leader, after a read of another primary.</summary>
     public CommandBatch Run(IKeyFunction function, PartReplica? reads = null)
     {
-        var names = (function as PartStep)?.Keys ?? [SomeKey];
+        Assert.Equal(Refusal.None, TryRun(function, reads, out var batch));
+        return batch;
+    }
+
+    public Refusal TryRun(IKeyFunction function, PartReplica? reads, out CommandBatch ran)
+    {
+        var names = (function as PartStep)?.Keys ?? (function as IPartFunction)?.Keys.ToArray() ?? [SomeKey];
         var call = new BatchCall(new RequestId(9, 1), function, TimeSpan.MaxValue)
         {
             KeyIndexes = [.. Enumerable.Range(0, names.Length)],
@@ -78,9 +105,8 @@ internal sealed class PartReplica : IPageStore
             PeerStates = reads is null ? [] : [reads.StateOf(name)],
             ReservedBy = reads?.Replica.Reserved.MarksOf(name) ?? [],
         });
-        var batch = new CommandBatch([.. keys], Bucket, [call]);
-        Assert.Equal(Refusal.None, Step(() => Replica.OnBatch(CallId.None, Replica.Fence, batch, Now, Effects)));
-        return batch;
+        var batch = ran = new CommandBatch([.. keys], Bucket, [call]);
+        return Step(() => Replica.OnBatch(CallId.None, Replica.Fence, batch, Now, Effects));
     }
 
     public Refusal Receive(ImmutableArray<KeyState> states, Term term = default)
@@ -124,7 +150,7 @@ internal sealed class PartReplica : IPageStore
 
     private void Start(ReplicaMeta meta, bool isClean)
     {
-        Replica = new Replica(Partition, meta, isClean, new HashTree(1, isComplete: false), new()) { Pages = this };
+        Replica = new Replica(Partition, meta, isClean, new HashTree(1, isComplete: false), _options) { Pages = this };
         Replica.Reserved.Load([.. _disk.Select(stored => (stored.Key, stored.Value))]);
         Step(() => Replica.Start(Effects));
     }
@@ -135,10 +161,46 @@ internal sealed class PartReplica : IPageStore
         if (effect is ReplicaEffect.ExtendLease lease) Replica.OnLeaseExtended(lease.Incarnation, lease.End);
         if (effect is ReplicaEffect.BeginIncarnation begin)
             Replica.OnIncarnationBegun(Incarnation.Of(Holder, 1, ++_incarnations), begin.LeaseBlock, Now, Effects);
+        if (effect is ReplicaEffect.Fetch fetch) Drive(fetch.Cells);
+        if (effect is ReplicaEffect.WritePages write) Write(write.Pages);
         if (effect is not ReplicaEffect.Store store) return;
-        foreach (var (page, bytes) in (store.Pages ?? new PageBatch()).Pages) _pages[page] = bytes;
+        if (store.Pages is { } pages) Write(pages);
         if (store.Set.IsEmpty) _disk.Remove(store.Key);
         else _disk[store.Key] = Travel(store.Set);
         if (!store.HasMoreInBatch) Replica.OnStored(store.Ticket, Now, Effects);
+    }
+
+    private void Drive(CellFetch fetch)
+    {
+        Fetches++;
+        for (var step = fetch.Next(); step is not FetchStep.Done; step = fetch.Next())
+        {
+            if (step is FetchStep.Write write) Write(write.Pages);
+            if (step is not FetchStep.Query query || Ask(fetch, query)) continue;
+            Replica.OnFetchFailed(fetch, Now, Effects);
+            return;
+        }
+        Replica.OnFetched(fetch, Now, Effects);
+    }
+
+    private bool Ask(CellFetch fetch, FetchStep.Query query)
+    {
+        if (Reach(query.Holder) is not { } holder) return false;
+        var cells = holder.CellsOf(fetch.Key);
+        return fetch.OnAnswer(holder.StateOf(fetch.Key), cells.IsLarge ? CellSource.Answer(cells, query.Queries) : []);
+    }
+
+    private void Write(PageBatch batch)
+    {
+        foreach (var (name, first, end) in batch.DeletedRanges)
+        {
+            foreach (var page in _pages.Keys.Where(one => one.Name == name && one.Page >= first && one.Page < end).ToList())
+                _pages.Remove(page);
+        }
+        foreach (var (name, page, bytes) in batch.Pages)
+        {
+            if (bytes is null) _pages.Remove((name, page));
+            else _pages[(name, page)] = bytes;
+        }
     }
 }

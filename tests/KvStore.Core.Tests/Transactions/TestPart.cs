@@ -48,6 +48,6 @@ internal sealed class TestPart(Func<KeyContent, KeyContent?> command) : IPartFun
         return new byte[1];
     }
 
-    private static TransactionStep StepOf(StepKind kind, ulong id, int round) =>
+    public static TransactionStep StepOf(StepKind kind, ulong id, int round) =>
         new(kind, new TransactionName(new RequestId(1, id), 0, Partition)) { Round = round, BucketEpoch = PartReplica.Epoch };
 }

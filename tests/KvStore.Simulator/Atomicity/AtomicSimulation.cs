@@ -107,6 +107,7 @@ internal sealed class AtomicSimulation
         {
             _workloads.Add(new BankWorkload(new(_cluster, name, _timeline), HasFallbacks));
             _workloads.Add(new MoveWorkload(new(_cluster, name, _timeline)));
+            _workloads.Add(new RenameWorkload(new(_cluster, name, _timeline)));
         }
         foreach (var workload in _workloads)
             foreach (var key in workload.Keys) _clients[workload.Client.KeyOf(key)] = workload.Client;

@@ -28,7 +28,7 @@ internal sealed class StoredObjects : IPageStore
         {
             if (DataKeys.TryReadState(key, out _, out var name) && includes(name.Bucket)
                 && SiblingSetCodec.TryRead(value, out var state))
-                _objects[name] = (state, TextOf(state.Cells.On(this, name)));
+                _objects[name] = (state, TextOf(state.Cells.On(this, name), name, this));
         }
     }
 
@@ -104,10 +104,16 @@ internal sealed class StoredObjects : IPageStore
     }
 
     /// <summary>
-    /// Formats the cells, including the score order that each node derives locally. Returns null if a page is lost.
+    /// Formats the cells, including the score order that each node derives locally. Returns null if a page is lost, or the claim
+    /// of a renamed object does not name its key.
     /// </summary>
-    public static string? TextOf(CellMap cells)
+    public static string? TextOf(CellMap cells, BucketKey key, IPageStore pages)
     {
+        if (cells.Layout is { Name: { } name })
+        {
+            var claim = pages.Read(key with { Key = name }, PageClaims.Page);
+            if (!key.Key.Span.SequenceEqual(claim)) return null;
+        }
         try
         {
             return string.Join('\n', ObjectTypes.WithCells.SelectMany(cells.All).Concat(cells.ByScore.From(0)).Select(TextOf))

@@ -37,6 +37,9 @@ internal static class Version7
     /// <summary>Whether a change of a collection can remove a range, and its pages can record the sizes of subtrees.</summary>
     public static bool RemovesRanges(int level) => IsReached(level);
 
+    /// <summary>Whether a large collection keeps its pages when it is renamed.</summary>
+    public static bool RenamesInPlace(int level) => IsReached(level);
+
     /// <summary>Whether a node tells the others when a bucket has grown above its size limit.</summary>
     public static bool AnnouncesCrossedLimits(int level) => IsReached(level);
 

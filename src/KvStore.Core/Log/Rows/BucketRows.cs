@@ -114,8 +114,6 @@ internal sealed class BucketRows
 
     public byte[] Page(Key key, long page) => Scoped(PageArea, key, RowKeys.BigEndian((ulong)page));
 
-    public RowRange Pages(Key key) => RowRange.WithPrefix(Scoped(PageArea, key, []));
-
     /// <summary>A sorted row of a partition key.</summary>
     public byte[] Sorted(Key partitionKey, ReadOnlySpan<byte> sortKey) => Scoped(SortedArea, partitionKey, sortKey);
 

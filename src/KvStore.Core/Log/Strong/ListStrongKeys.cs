@@ -56,6 +56,7 @@ internal sealed record ListStrongKeys(BucketName Bucket, ScanPosition From, int 
                 break;
             }
             (last, records, bytes) = (position, records + 1, bytes + row.Key.Length + row.Value.Length);
+            if (StagingKeys.Contains(name.Span)) continue;
             var value = StrongRecord.Decode(row.Value).Value;
             if (!value.Exists || value.IsExpiredAt(batch.Time.ExpiryTime) || (Only ?? value.Type) != value.Type) continue;
             reply.Flag(true);

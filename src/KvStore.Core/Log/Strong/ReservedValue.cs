@@ -19,10 +19,16 @@ internal sealed record ReservedValue(
     /// <summary>The form of a delta with <see cref="Cuts"/>. A whole value is 0, and any other delta 1.</summary>
     private const int DeltaWithCuts = 2;
 
+    /// <summary>The form of a delta with a <see cref="Source"/>, which precedes the members, and with cuts.</summary>
+    private const int DeltaOfSource = 3;
+
+    /// <summary>The key whose large object it takes over by a rename, and to which the delta applies; null for its own.</summary>
+    public Key? Source { get; init; }
+
     /// <summary>The ranges to remove before any member is written.</summary>
     public List<CellSpan> Cuts { get; } = [];
 
-    /// <summary>A large object must derive from the key's own: see <see cref="StrongKey.Detached"/>.</summary>
+    /// <summary>A large object must derive from the key's own, or be renamed: see <see cref="StrongKey.Detached"/>.</summary>
     public static ReservedValue Of(Key key, StrongValue value)
     {
         if (!value.Exists) value = new StrongValue(value.Version, Exists: false);
@@ -47,8 +53,9 @@ internal sealed record ReservedValue(
             RestoreMark = new RequestId(fields.Number(), fields.Number()),
         };
         var type = (ObjectType)fields.Count((int)ObjectTypes.Last);
-        var form = fields.Count(DeltaWithCuts);
-        var result = new ReservedValue(key, value, type, IsDelta: form > 0, [], []);
+        var form = fields.Count(DeltaOfSource);
+        var source = form == DeltaOfSource ? fields.Key() : default(Key?);
+        var result = new ReservedValue(key, value, type, IsDelta: form > 0, [], []) { Source = source };
         for (var left = fields.Items(); left > 0; left--)
         {
             var member = new Member(fields.Bytes(), fields.Bytes()) { ExpiresAt = fields.Time() };
@@ -57,13 +64,14 @@ internal sealed record ReservedValue(
             result.Written.Add(member);
         }
         for (var left = fields.Items(); left > 0; left--) result.Removed.Add(fields.Bytes());
-        if (form != DeltaWithCuts) return result;
-        fields.Require(type.HasRanges());
+        if (form < DeltaWithCuts) return result;
         for (var left = fields.Items(); left > 0; left--) result.Cuts.Add(new CellSpan(fields.Bytes(), fields.Bytes()));
+        fields.Require(result.Cuts.Count == 0 || type.HasRanges());
         return result;
     }
 
-    /// <summary>Returns the new value, given the one that the reservation has kept unchanged. It may read pages.</summary>
+    /// <summary>Returns the new value. It may read pages.</summary>
+    /// <param name="stored">The value that the reservation has kept unchanged, at the <see cref="Source"/> if it has one.</param>
     public StrongValue ApplyTo(in StrongValue stored)
     {
         if (Type == ObjectType.Bytes) return Value;
@@ -86,7 +94,12 @@ internal sealed record ReservedValue(
         fields.Number(Value.RestoreMark.Session);
         fields.Number(Value.RestoreMark.Sequence);
         fields.Count((int)Type);
-        if (Cuts.Count > 0) fields.Count(DeltaWithCuts);
+        if (Source is { } source)
+        {
+            fields.Count(DeltaOfSource);
+            fields.Bytes(source.Span);
+        }
+        else if (Cuts.Count > 0) fields.Count(DeltaWithCuts);
         else fields.Flag(IsDelta);
         fields.Count(Written.Count);
         foreach (var member in Written)
@@ -97,7 +110,7 @@ internal sealed record ReservedValue(
         }
         fields.Count(Removed.Count);
         foreach (var name in Removed) fields.Bytes(name.Span);
-        if (Cuts.Count == 0) return;
+        if (Cuts.Count == 0 && Source is null) return;
         fields.Count(Cuts.Count);
         foreach (var (first, last) in Cuts)
         {

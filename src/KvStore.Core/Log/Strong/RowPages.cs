@@ -16,6 +16,8 @@ internal sealed class RowPages(IRowReader rows, BucketRows bucket) : IPageStore
 
     public bool HasRanges { get; init; }
 
+    public bool HasRenames { get; init; }
+
     public byte[]? Read(BucketKey key, long page)
     {
         try

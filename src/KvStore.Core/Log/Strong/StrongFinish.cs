@@ -38,10 +38,11 @@ internal sealed class StrongFinish(TransactionStep step) : IRowFunction
         if (result.Count == 0) batch.Warn($"Transaction {held.Transaction.Id} is committed, but its part at {held.Key} is lost");
         try
         {
-            foreach (var reserved in result)
+            // A rename reads the value of another key, so no key is set before all values are known.
+            var values = result.ConvertAll(reserved => reserved.ApplyTo(bucket[reserved.Source ?? reserved.Key].Value));
+            foreach (var (reserved, value) in result.Zip(values))
             {
                 var key = bucket[reserved.Key];
-                var value = reserved.ApplyTo(key.Value);
                 key.Set(value with { Version = Math.Max(value.Version, (ulong)batch.RewindFloor + 1) });
                 key.Replies.ChangedAt = Math.Max(key.Replies.ChangedAt, batch.Time.RecordTime);
                 batch.Charge(key.BytesToWrite(value));

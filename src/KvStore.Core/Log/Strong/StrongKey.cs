@@ -20,6 +20,7 @@ internal sealed class StrongKey
     private readonly long _storedDueAt;
     private readonly ReadOnlyMemory<byte> _record;
     private RecentReplies? _replies;
+    private bool _arePagesTaken;
 
     public StrongKey(Key name, BucketRows bucket, BatchContext batch, RowPages pages)
     {
@@ -56,6 +57,10 @@ internal sealed class StrongKey
     /// <summary>The stored cells of a large object, or null.</summary>
     public CellMap? LargeCells => _stored.Members?.Cells is { IsLarge: true } cells ? cells : null;
 
+    /// <summary>The key whose stored pages it has taken over by a rename, or null.</summary>
+    public Key? PagesTakenFrom =>
+        Value.Members is { } members && members.TakesPagesTo(LargeCells) ? members.Origin!.Pages!.Key : default(Key?);
+
     /// <summary>Returns the number of bytes that a new value of this key adds to the batch.</summary>
     public long BytesToWrite(in StrongValue value) =>
         Name.Length + (value.Members is { } members ? members.BytesToWriteOn(LargeCells ?? CellMap.None) : value.Bytes.Length);
@@ -65,22 +70,23 @@ internal sealed class StrongKey
     {
         var bytes = (3L * _row.Length) + _record.Length - _stored.Bytes.Length + value.Bytes.Length;
         if (value.Members is null && LargeCells is null) return bytes;
-        var pages = new PageBatch { HasRanges = _pages.HasRanges };
-        var cells = pages.ToStoredForm(
-            LargeCells ?? CellMap.None, value.Members?.Cells ?? CellMap.None, options.SmallObjectBytes, NodeId.None);
-        foreach (var (_, page) in pages.Pages) bytes += _row.Length + (page?.Length ?? 0);
+        var cells = ToStoredForm(value.Members, options, out var pages);
+        foreach (var (name, _, page) in pages.Pages) bytes += _row.Length - Name.Length + name.Length + (page?.Length ?? 0);
         bytes += 2L * _row.Length * pages.DeletedRanges.Count;
         return bytes + (cells.IsLarge ? 0 : cells.Bytes);
     }
 
     /// <summary>
-    /// Returns the value in a form that this key can store. The members of another key's large object are read now, because its
-    /// pages may be gone when the batch is written.
+    /// Returns the value in a form that this key can store. The members of a copied large object are read now, because its pages
+    /// may be gone when the batch is written.
     /// </summary>
     public StrongValue Detached(in StrongValue value) =>
-        value.Members is { Cells.IsLarge: true } members && members.Origin != LargeCells
+        value.Members is { Cells.IsLarge: true } members && !HasOwnPages(members) && !members.TakesPagesTo(LargeCells)
             ? value with { Members = Members.OfSorted(members.Type, members.From(0)) }
             : value;
+
+    /// <summary>Records that its stored pages belong to another key from this batch on.</summary>
+    public void OnPagesTaken() => _arePagesTaken = true;
 
     public void Set(in StrongValue value, RecentReplies? replies = null) =>
         (Value, Replies, HasRecord, IsChanged) = (value, replies ?? Replies, true, true);
@@ -117,23 +123,34 @@ internal sealed class StrongKey
         return after.Plus(before.Negated());
     }
 
+    private bool HasOwnPages(Members members) => members.Origin is { } origin && origin == LargeCells;
+
+    private CellMap ToStoredForm(Members? members, LogOptions options, out PageBatch pages)
+    {
+        var cells = members?.Cells ?? CellMap.None;
+        if (members?.TakesPagesTo(LargeCells) == true) cells = cells.RenamedBy(CellWrite.None);
+        pages = new PageBatch(_pages, new BucketKey(_bucket.Bucket.Name, Name));
+        return pages.ToStoredForm(LargeCells ?? CellMap.None, cells, options.SmallObjectBytes, _arePagesTaken);
+    }
+
     private Members? WritePages(BatchContext batch)
     {
-        var pages = new PageBatch { HasRanges = _pages.HasRanges };
-        var cells = pages.ToStoredForm(
-            LargeCells ?? CellMap.None, Value.Members?.Cells ?? CellMap.None, batch.Options.SmallObjectBytes, NodeId.None);
+        var cells = ToStoredForm(Value.Members, batch.Options, out var pages);
         _pages.ThrowIfFailed();
-        if (pages.DeletesFrom is not null) batch.Rows.Delete(_bucket.Pages(Name));
-        foreach (var (first, end) in pages.DeletedRanges)
-            batch.Rows.Delete(new RowRange(_bucket.Page(Name, first), _bucket.Page(Name, end)));
-        foreach (var (page, bytes) in pages.Pages)
+        foreach (var (name, first, end) in pages.DeletedRanges)
+            batch.Rows.Delete(new RowRange(_bucket.Page(name, first), _bucket.Page(name, end)));
+        foreach (var (name, page, bytes) in pages.Pages)
         {
-            if (bytes is null) batch.Rows.Delete(_bucket.Page(Name, page));
-            else batch.Rows.Put(_bucket.Page(Name, page), bytes);
+            if (bytes is null) batch.Rows.Delete(_bucket.Page(name, page));
+            else batch.Rows.Put(_bucket.Page(name, page), bytes);
         }
         return Value.Members is null ? null : Members.Of(Value.Type, cells);
     }
 
-    private KeyTotals TotalsOf(in StrongValue value) =>
-        value.Exists ? new KeyTotals(1, Name.Length + value.Size, value.EndsAt == 0 ? 0 : 1, Names: 0) : default;
+    private KeyTotals TotalsOf(in StrongValue value)
+    {
+        if (!value.Exists) return default;
+        var keys = StagingKeys.Contains(Name.Span) ? 0 : 1;
+        return new KeyTotals(keys, Name.Length + value.Size, value.EndsAt == 0 ? 0 : keys, Names: 0);
+    }
 }

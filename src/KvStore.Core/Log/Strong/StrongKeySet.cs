@@ -77,7 +77,11 @@ internal sealed class StrongBucketKeys(BucketRows rows, BatchContext batch)
 
     public BucketRows Rows => rows;
 
-    public RowPages Pages { get; } = new(batch.Rows, rows) { HasRanges = Version7.RemovesRanges(batch.Ring.Level) };
+    public RowPages Pages { get; } = new(batch.Rows, rows)
+    {
+        HasRanges = Version7.RemovesRanges(batch.Ring.Level),
+        HasRenames = Version7.RenamesInPlace(batch.Ring.Level),
+    };
 
     public ulong RestoreFloor => _restoreFloor ??=
         batch.Rows.TryGet(rows.RestoreFloor, out var stored) ? RowKeys.ReadNumber(stored.ToArray(), 0) : 0;
@@ -108,6 +112,14 @@ internal sealed class StrongBucketKeys(BucketRows rows, BatchContext batch)
 
     public void Flush()
     {
+        if (_others is not null)
+        {
+            foreach (var key in _others.Values.Append(_first!))
+            {
+                if (key.PagesTakenFrom is { } source) this[source].OnPagesTaken();
+            }
+        }
+
         KeyTotals change = _first is { IsChanged: true } ? _first.Flush(batch) : default;
         foreach (var key in _others?.Values ?? Enumerable.Empty<StrongKey>())
         {

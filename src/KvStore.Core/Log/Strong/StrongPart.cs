@@ -86,7 +86,8 @@ internal sealed class StrongPart(TransactionStep step, StrongFunction commands) 
             for (var i = 0; i < keys.Length && commitBytes <= MaxCommitBytes; i++)
             {
                 if (changes[i] is not { } change) continue;
-                ReservedValue.Of(keys[i].Name, change).Write(result);
+                var reserved = ReservedValue.Of(keys[i].Name, change) with { Source = SourceOf(change, keys[i], keys) };
+                reserved.Write(result);
                 commitBytes += keys[i].BytesToLog(change, batch.Options);
             }
         }
@@ -97,6 +98,15 @@ internal sealed class StrongPart(TransactionStep step, StrongFunction commands) 
         }
         pages.ThrowIfFailed();
         return commitBytes <= MaxCommitBytes;
+    }
+
+    /// <summary>Returns the key that had a change's large object before the part, unless that is the changed key.</summary>
+    private static Key? SourceOf(in StrongValue change, StrongKey changed, StrongKey[] keys)
+    {
+        if (change.Members is not { Cells.IsLarge: true, Origin: var origin }) return null;
+        var source = Array.Find(keys, key => key.Value.Members?.Origin == origin);
+        Invariant.Check(source is not null, "a large object that is not detached comes from a key of the part");
+        return source == changed ? default(Key?) : source.Name;
     }
 
     /// <summary>The answer of a part that is reserved. <paramref name="OfCommands"/> may have effects for its commit.</summary>

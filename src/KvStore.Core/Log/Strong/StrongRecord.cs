@@ -120,7 +120,7 @@ internal readonly record struct StrongRecord(StrongValue Value, RecentReplies Re
 
     private static void WriteDigest(FieldBuffer fields, CellMap cells)
     {
-        Span<byte> digest = stackalloc byte[ObjectCodec.MaxDigest];
+        Span<byte> digest = stackalloc byte[ObjectCodec.MaxDigest(cells)];
         var writer = new FieldWriter(digest);
         ObjectCodec.WriteDigest(ref writer, cells, cells.LastEncoded);
         fields.Raw(digest[..writer.Length]);

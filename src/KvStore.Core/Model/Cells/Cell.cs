@@ -9,7 +9,7 @@ namespace KvStore.Core.Cells;
 /// </summary>
 internal sealed class Cell(
     ReadOnlyMemory<byte> name, ReadOnlyMemory<byte> value, CellWrite write, Cell? earlier = null, long expiresAt = 0,
-    HybridTimestamp touchedAt = default)
+    HybridTimestamp touchedAt = default, ulong inheritedHash = 0)
 {
     /// <summary>The size charged for a version in addition to its name and value, in bytes.</summary>
     public const int Overhead = 16;
@@ -28,6 +28,9 @@ internal sealed class Cell(
     /// <summary>The time of this version's latest <see cref="Touches">touch</see>, if any.</summary>
     public HybridTimestamp TouchedAt { get; } = touchedAt;
 
+    /// <summary>The hash that a <see cref="Renames">rename</see> has given this version; 0 if it was written at its key.</summary>
+    public ulong InheritedHash { get; } = inheritedHash;
+
     /// <summary>Returns the latest version, as commands see it.</summary>
     public Member ToMember() => new(Name, Value) { ExpiresAt = ExpiresAt };
 
@@ -40,7 +43,7 @@ internal sealed class Cell(
     /// </summary>
     public ulong Hash { get; } = write == CellWrite.None
         ? 0
-        : unchecked(Mix64.Fold(HashOf(write, expiresAt, touchedAt), StableHash.Of(name.Span)) + (earlier?.Hash ?? 0));
+        : unchecked(HashOf(name.Span, write, expiresAt, touchedAt, inheritedHash) + (earlier?.Hash ?? 0));
 
     public static Cell Of(Member member, CellWrite write) => new(member.Name, member.Value, write, expiresAt: member.ExpiresAt);
 
@@ -76,10 +79,16 @@ internal sealed class Cell(
         }
     }
 
-    private static ulong HashOf(CellWrite write, long expiresAt, HybridTimestamp touchedAt) =>
-        touchedAt == HybridTimestamp.None ? write.Hash : Mix64.Fold(Mix64.Fold(write.Hash, touchedAt.Value), (ulong)expiresAt);
+    private static ulong HashOf(
+        ReadOnlySpan<byte> name, CellWrite write, long expiresAt, HybridTimestamp touchedAt, ulong inheritedHash)
+    {
+        var hash = inheritedHash == 0 ? write.Hash : inheritedHash;
+        if (touchedAt != HybridTimestamp.None) hash = Mix64.Fold(Mix64.Fold(hash, touchedAt.Value), (ulong)expiresAt);
+        return inheritedHash == 0 ? Mix64.Fold(hash, StableHash.Of(name)) : hash;
+    }
 
     private Cell? UnlessKnown(in KnownWrites other, Cell? rest) => other.Covers(Write.Dot) ? rest : Before(rest);
 
-    private Cell Before(Cell? rest) => rest == Earlier ? this : new Cell(Name, Value, Write, rest, ExpiresAt, TouchedAt);
+    private Cell Before(Cell? rest) =>
+        rest == Earlier ? this : new Cell(Name, Value, Write, rest, ExpiresAt, TouchedAt, InheritedHash);
 }

@@ -18,8 +18,29 @@ internal sealed record CellChange(
     /// <summary>The ranges in which all cells were removed. Later commands of the batch may have written some again.</summary>
     public IReadOnlyList<(ObjectType Type, CellSpan Range)> Cuts { get; init; } = [];
 
-    public long Bytes => Written.Bytes + Removed.Sum(static cell => (long)cell.Name.Length + Cell.Overhead)
+    /// <summary>The rename whose cells are the base; null if the key's own cells are.</summary>
+    public CellRename? Rename { get; init; }
+
+    public long Bytes => Written.Bytes + (Rename?.Bytes ?? 0)
+        + Removed.Sum(static cell => (long)cell.Name.Length + Cell.Overhead)
         + Cuts.Sum(static cut => (long)cut.Range.First.Length + cut.Range.Last.Length + Cell.Overhead);
+
+    /// <summary>Whether a state of its key with this clock has its base.</summary>
+    public bool FollowsFrom(VersionVector clock) => Rename is null && clock.Covers(BaseContext);
+
+    /// <summary>Returns the result of a rename, given exactly the cells that its source had.</summary>
+    internal CellMap ApplyToSource(CellMap source)
+    {
+        Invariant.Check(source.Sum == Rename!.SourceSum, "all replicas rename the same cells");
+        var cells = source.RenamedBy(Rename.Write);
+        foreach (var (type, range) in Cuts) cells = cells.Cut(type, range);
+        foreach (var (type, name) in Removed) cells = cells.Set(type, name.Span, null);
+        foreach (var type in ObjectTypes.WithCells)
+        {
+            foreach (var cell in Written.All(type)) cells = cells.Set(type, cell.Name.Span, cell);
+        }
+        return cells;
+    }
 
     /// <summary>Merges only the listed cells. A merge of the full states would also leave all others unchanged.</summary>
     internal CellMap ApplyTo(CellMap held, KnownWrites ourKnownWrites, KnownWrites theirKnownWrites)

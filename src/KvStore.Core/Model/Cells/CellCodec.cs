@@ -13,6 +13,10 @@ internal static class CellCodec
     private const int MaxVersions = 1024;
     private const int MaxVersion = ClockCodec.MaxDot + 3 * ClockCodec.MaxVarint;
     private const int MaxTouch = 3 * ClockCodec.MaxVarint;
+    private const int MaxInherited = ClockCodec.MaxVarint + sizeof(ulong);
+
+    /// <summary>Added to the expiry marker for the number that precedes an inherited hash.</summary>
+    private const int Inherited = 2;
 
     public static ReadOnlyMemory<byte> Write(Cell[] cells)
     {
@@ -37,7 +41,10 @@ internal static class CellCodec
         {
             size += cell.Bytes;
             for (var version = cell; version is not null; last = version.Write, version = version.Earlier)
+            {
                 size += (version.Write == last ? 0 : MaxVersion) + (version.TouchedAt == HybridTimestamp.None ? 0 : MaxTouch);
+                if (version.InheritedHash != 0) size += MaxInherited;
+            }
         }
         return size;
     }
@@ -52,6 +59,11 @@ internal static class CellCodec
             writer.Bytes(cell.Name);
             for (var version = cell; version is not null; last = version.Write, version = version.Earlier)
             {
+                if (version.InheritedHash != 0)
+                {
+                    writer.Count(ExpiryMarker(writers) + Inherited);
+                    writer.Hash(version.InheritedHash);
+                }
                 var isTouched = version.TouchedAt != HybridTimestamp.None;
                 if (version.ExpiresAt != 0 || isTouched)
                 {
@@ -102,7 +114,13 @@ internal static class CellCodec
     private static Cell ReadVersions(
         ref FieldReader reader, ReadOnlyMemory<byte> name, List<Incarnation> writers, ref CellWrite last, int max)
     {
-        var (first, expiresAt) = (reader.Count(ExpiryMarker(writers) + 1), 0L);
+        var (first, expiresAt) = (reader.Count(ExpiryMarker(writers) + Inherited), 0L);
+        var inheritedHash = 0UL;
+        if (first == ExpiryMarker(writers) + Inherited)
+        {
+            inheritedHash = reader.Hash();
+            first = reader.Count(ExpiryMarker(writers) + 1);
+        }
         var touchedAt = new HybridTimestamp(first > ExpiryMarker(writers) ? reader.Number() : 0);
         if (first >= ExpiryMarker(writers))
             (expiresAt, first) = (reader.Count(Member.MaxExpiry), reader.Count(ExpiryMarker(writers) - 1));
@@ -115,8 +133,11 @@ internal static class CellCodec
         }
         var (write, value) = (last, reader.Bytes());
         var earlier = more == 1 && reader.Require(max > 1) ? ReadVersions(ref reader, name, writers, ref last, max - 1) : null;
-        reader.Require(earlier is null || write.IsAfter(earlier.Write));
-        return new Cell(name, value, write, earlier, expiresAt, touchedAt);
+
+        // A rename gives all versions of a cell its own dot.
+        var isRenamedWithEarlier = inheritedHash != 0 && earlier?.Write == write;
+        reader.Require(earlier is null || isRenamedWithEarlier || write.IsAfter(earlier.Write));
+        return new Cell(name, value, write, earlier, expiresAt, touchedAt, inheritedHash);
     }
 
     /// <summary>Nearly all cells of a page have the writer that came last. Returns -1 for a new one.</summary>

@@ -93,6 +93,14 @@ internal sealed class CellFetch
         return true;
     }
 
+    /// <summary>Returns the batch that deletes the pages that it has staged.</summary>
+    internal PageBatch DeletionOfStaged()
+    {
+        var pages = new PageBatch(_store, Key);
+        pages.DeleteStaged(_merge.Held.Cells, _cells);
+        return pages;
+    }
+
     private void QueueAllCells()
     {
         _toQuery.Clear();
@@ -118,9 +126,10 @@ internal sealed class CellFetch
 
     private FetchStep.Write StagePages()
     {
-        var pages = new PageBatch { BeginsStaging = !HasStagedPages, HasRanges = _store.HasRanges };
-        (_cells, _unwritten, HasStagedPages) =
-            (pages.StagePages(_merge.Held.Cells, _cells, _store.Holder).On(_store, Key), 0, true);
+        var pages = new PageBatch(_store, Key);
+        _cells = pages.StagePages(_merge.Held.Cells, _cells, isFirst: !HasStagedPages).On(_store, Key);
+        _unwritten = 0;
+        HasStagedPages = true;
         return new FetchStep.Write(pages);
     }
 }

@@ -51,9 +51,6 @@ internal sealed class CellMap
     /// <summary>The node that stores the pages of a large map.</summary>
     public NodeId Holder => Layout?.Holder ?? NodeId.None;
 
-    /// <summary>The exclusive upper bound of its page numbers.</summary>
-    public long NextPage => Layout?.Next ?? PageLayout.First;
-
     /// <summary>The batch's delta, if this digest is replicated from a batch.</summary>
     public CellChange? Change { get; private init; }
 
@@ -83,10 +80,26 @@ internal sealed class CellMap
 
     /// <summary>Opens a large map on the store that holds its pages.</summary>
     public CellMap On(IPageStore store, BucketKey key) =>
-        IsLarge ? new CellMap(_roots, Bytes, LatestExpiry, Layout, new PageReader(store, key)) : this;
+        IsLarge ? new CellMap(_roots, Bytes, LatestExpiry, Layout, new PageReader(store, key, Layout)) : this;
 
     /// <summary>Returns the digest of a large map for another node that stores the same pages.</summary>
     public CellMap HeldBy(NodeId holder) => new(_roots, Bytes, LatestExpiry, Layout! with { Holder = holder });
+
+    /// <summary>Returns the cells for another key, in constant time if they are large. The former key must give them up.</summary>
+    /// <param name="write">The rename; <see cref="CellWrite.None"/> in a strong bucket.</param>
+    internal CellMap RenamedBy(CellWrite write)
+    {
+        var rename = Renames.By(write);
+        var roots = Array.ConvertAll(_roots, root => root is null ? null : rename.ApplyTo(root));
+        if (Layout is not { } layout) return new CellMap(roots, Bytes, LatestExpiry);
+        layout = layout with
+        {
+            Roots = [.. layout.Roots.Select(rename.ApplyTo)],
+            Name = layout.Name ?? Key.Create(Pages!.Key.Span.ToArray()),
+            Renames = layout.Renames.Then(rename),
+        };
+        return new CellMap(roots, Bytes, LatestExpiry, layout, Pages!.With(layout));
+    }
 
     /// <summary>Returns the map with this cell under the name; null removes the cell.</summary>
     public CellMap Set(ObjectType type, ReadOnlySpan<byte> name, Cell? cell) => Replace(type, Find(type, name), cell);

@@ -14,11 +14,14 @@ namespace KvStore.Core.Cells;
 /// <param name="SeenByOther">The events that the sender has seen, if it reported them.</param>
 internal readonly record struct LargeMerge(SiblingSet Held, SiblingSet Arriving, SeenEvents Seen, SeenEvents SeenByOther)
 {
+    /// <summary>The cells of another key that the arriving state takes over, if this replica has exactly those.</summary>
+    public CellMap? Source { get; init; }
+
     public KnownWrites OurKnownWrites => new(Held.Context, Seen);
 
     public KnownWrites TheirKnownWrites => new(Arriving.Context, SeenByOther);
 
-    public bool NeedsFetch => IsLarge && !KeepsCells && !HasBase && !Replaces;
+    public bool NeedsFetch => IsLarge && !KeepsCells && !HasBase && !Replaces && Source is null;
 
     private bool IsLarge => Held.Cells.IsLarge || Arriving.Cells.IsLarge;
 
@@ -29,7 +32,7 @@ internal readonly record struct LargeMerge(SiblingSet Held, SiblingSet Arriving,
     private bool KeepsCells => Held.Cells.Sum == Arriving.Cells.Sum && !Held.Cells.IsEmpty
         || (SeenByOther == SeenEvents.None && Held.Context.Covers(Arriving.Context) && !Arriving.Context.Covers(Held.Context));
 
-    private bool HasBase => Arriving.Cells.Change is { } change && Held.Context.Covers(change.BaseContext);
+    private bool HasBase => Arriving.Cells.Change?.FollowsFrom(Held.Context) == true;
 
     /// <summary>Whether the sender has seen every held write, so that only the cells that it sent remain.</summary>
     private bool Replaces => !Arriving.Cells.IsLarge && TheirKnownWrites.Covers(Held.Context);
@@ -39,10 +42,27 @@ internal readonly record struct LargeMerge(SiblingSet Held, SiblingSet Arriving,
         : KeepsCells ? With(Held.Cells)
         : HasBase ? With(Arriving.Cells.Change!.ApplyTo(Held.Cells, OurKnownWrites, TheirKnownWrites))
         : Replaces ? With(CellMap.Of(Survivors))
+        : Source is { } source ? With(WithConcurrentCells(Arriving.Cells.Change!.ApplyToSource(source)))
         : Held;
 
     /// <summary>The merged heads and clock over cells that are merged already.</summary>
     public SiblingSet With(CellMap cells) => SiblingSet.SyncHeads(Held, Arriving, Seen, SeenByOther).With(cells);
+
+    /// <summary>Adds the held versions that a rename has not seen. Only then does it read the cells that it replaces.</summary>
+    private CellMap WithConcurrentCells(CellMap renamed)
+    {
+        if (TheirKnownWrites.Covers(Held.Context)) return renamed;
+        foreach (var type in ObjectTypes.WithCells)
+        {
+            foreach (var ours in Held.Cells.All(type))
+            {
+                if (Cell.Merge(ours, OurKnownWrites, theirs: null, TheirKnownWrites) is not { } concurrent) continue;
+                var theirs = renamed.Find(type, ours.Name.Span);
+                renamed = renamed.Replace(type, theirs, Cell.Merge(concurrent, OurKnownWrites, theirs, TheirKnownWrites));
+            }
+        }
+        return renamed;
+    }
 
     private Cell[] Survivors(ObjectType type)
     {

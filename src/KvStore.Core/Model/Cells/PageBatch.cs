@@ -7,74 +7,111 @@ namespace KvStore.Core.Cells;
 /// <para>Invariant: once the batch is committed with the key's record, the stored pages are exactly those that the record
 /// references.</para>
 /// </summary>
-internal sealed class PageBatch
+/// <param name="store">The stored pages.</param>
+/// <param name="key">The object's key.</param>
+internal sealed class PageBatch(IPageStore store, BucketKey key)
 {
     /// <summary>
     /// The maximum number of pages to delete individually. A range delete slows every later read of the engine.
     /// </summary>
     private const int FewPages = 256;
 
-    private readonly List<(long Page, byte[]? Bytes)> _pages = [];
-    private readonly List<(long First, long End)> _deletedRanges = [];
+    private readonly List<(Key Name, long Page, byte[]? Bytes)> _pages = [];
+    private readonly List<(Key Name, long First, long End)> _deletedRanges = [];
     private readonly Stack<long> _free = [];
+    private Key _name;
+    private ulong _factor;
     private long _next;
 
-    /// <summary>The page number from which all pages are deleted, before any are written.</summary>
-    public long? DeletesFrom { get; private set; }
-
-    /// <inheritdoc cref="IPageStore.HasRanges"/>
-    public bool HasRanges { get; set; }
-
-    /// <summary>Long runs of pages to delete, each without its end. Empty unless it <see cref="HasRanges"/>.</summary>
-    public IReadOnlyList<(long First, long End)> DeletedRanges => _deletedRanges;
+    /// <summary>The runs of pages to delete before any is written, each without its end.</summary>
+    public IReadOnlyList<(Key Name, long First, long End)> DeletedRanges => _deletedRanges;
 
     /// <summary>The pages to write, in order; null bytes delete a page.</summary>
-    public IReadOnlyList<(long Page, byte[]? Bytes)> Pages => _pages;
+    public IReadOnlyList<(Key Name, long Page, byte[]? Bytes)> Pages => _pages;
 
     /// <summary>
-    /// Whether the pages beyond the record's are staged by a fetch from now on. They must be deleted after a crash.
+    /// The name under which a fetch stages pages from now on, beyond those of the record. They must be deleted after a crash.
     /// </summary>
-    public bool BeginsStaging { get; internal init; }
+    public Key? BeginsStaging { get; private set; }
 
     /// <summary>Whether no pages are staged after this batch.</summary>
     public bool EndsStaging { get; internal set; }
 
-    /// <summary>Returns a batch that deletes staged pages, and the remains of an object whose record was unreadable.</summary>
-    internal static PageBatch DeletingBeyond(CellMap stored) => new() { DeletesFrom = stored.NextPage, EndsStaging = true };
+    /// <summary>Deletes the pages that a fetch has staged.</summary>
+    internal void DeleteStaged(CellMap stored, CellMap staged) => DeleteBeyond(stored, staged.Layout!.NameAt(key.Key));
+
+    /// <summary>Deletes the remains of an object whose record was unreadable, but not the pages of its new cells.</summary>
+    internal void DeleteRemains(CellMap cells)
+    {
+        // With a claim, the pages under the key belong to an object that has been renamed.
+        if (cells.IsLarge || !PageClaims.IsClaimed(store, key)) DeleteBeyond(cells, cells.Layout?.Name ?? key.Key);
+        EndsStaging = true;
+    }
 
     /// <summary>
     /// Returns the cells in the form that the key's record stores. To avoid flapping, an object stays large until it shrinks to
     /// half the limit.
     /// </summary>
     /// <param name="stored">The cells in the current record.</param>
-    /// <param name="cells">The new cells: small, or derived from <paramref name="stored"/>.</param>
+    /// <param name="cells">The new cells: small, derived from <paramref name="stored"/>, or those of a renamed object.</param>
     /// <param name="smallBytes">The maximum bytes of cells in a record.</param>
-    /// <param name="holder">This node.</param>
-    internal CellMap ToStoredForm(CellMap stored, CellMap cells, int smallBytes, NodeId holder)
+    /// <param name="isRenamed">Whether another key takes over the stored pages in the same storage batch.</param>
+    internal CellMap ToStoredForm(CellMap stored, CellMap cells, int smallBytes, bool isRenamed = false)
     {
-        var layout = cells.Layout ?? stored.Layout;
-        if (cells.IsLarge && cells.Bytes <= smallBytes / 2) cells = Inlined(cells);
-        if (!cells.IsLarge && layout is not null)
+        var storedName = stored.Layout?.NameAt(key.Key);
+        var keepsPages = cells.Layout?.NameAt(key.Key) == storedName;
+        Invariant.Check(!isRenamed || !keepsPages, "two keys never share pages");
+        if (stored.Layout is { } replaced && !keepsPages && !isRenamed) Delete(replaced);
+        if (cells.Layout is { } shrunk && cells.Bytes <= smallBytes / 2)
         {
-            if (layout.Next > FewPages) DeletesFrom = PageLayout.First;
-            else for (var page = PageLayout.First; page < layout.Next; page++) _pages.Add((page, null));
+            cells = Inlined(cells);
+            if (!cells.IsLarge) Delete(shrunk);
         }
-        return cells.IsLarge || cells.Bytes > smallBytes ? Write(cells, holder, spareBelow: PageLayout.First) : cells;
+
+        if (!cells.IsLarge && cells.Bytes <= smallBytes) return cells;
+        var layout = cells.Layout ?? NewLayout(cells, taken: isRenamed ? storedName : null);
+        var needsClaim = !cells.IsLarge || !keepsPages;
+        if (needsClaim && layout.Name is { } name) _pages.Add((name, PageClaims.Page, key.Key.Span.ToArray()));
+        return Write(cells, layout, spareBelow: null);
     }
 
     /// <summary>
     /// Writes the in-memory nodes of <paramref name="cells"/> without touching a page of <paramref name="stored"/>.
     /// </summary>
-    internal CellMap StagePages(CellMap stored, CellMap cells, NodeId holder) => Write(cells, holder, stored.NextPage);
-
-    private CellMap Write(CellMap cells, NodeId holder, long spareBelow)
+    internal CellMap StagePages(CellMap stored, CellMap cells, bool isFirst)
     {
-        var layout = cells.Layout ?? new PageLayout(holder, [], PageLayout.First);
+        var layout = cells.Layout ?? NewLayout(cells, taken: null);
+        if (isFirst) BeginsStaging = layout.NameAt(key.Key);
+        return Write(cells, layout, spareBelow: stored.Layout?.Next);
+    }
+
+    private PageLayout NewLayout(CellMap cells, Key? taken) => new(store.Holder, [], PageLayout.First)
+    {
+        Name = PageClaims.FreeNameFor(store, key, seed: unchecked(cells.Sum + (ulong)cells.Bytes), taken),
+    };
+
+    private void DeleteBeyond(CellMap kept, Key name)
+    {
+        _deletedRanges.Add((name, kept.Layout?.Next ?? PageLayout.First, long.MaxValue));
+        EndsStaging = true;
+    }
+
+    /// <summary>Deletes all pages of an object, and its claim if it has one.</summary>
+    private void Delete(PageLayout layout)
+    {
+        var name = layout.NameAt(key.Key);
+        var first = layout.Name is null ? PageLayout.First : PageClaims.Page;
+        if (layout.Next > FewPages) _deletedRanges.Add((name, first, long.MaxValue));
+        else for (var page = first; page < layout.Next; page++) _pages.Add((name, page, null));
+    }
+
+    private CellMap Write(CellMap cells, PageLayout layout, long? spareBelow)
+    {
         var (roots, kept, unused, replaced) =
             (new CellNode[CellMap.Trees], new HashSet<long>(), new List<long>(), layout.Replaced);
         for (var i = 0; i < roots.Length; i++) CollectKept(roots[i] = CellTree.Fit(cells.RootAt(i)), kept);
         foreach (var root in layout.Roots) CollectUnused(root, kept, cells.Pages!, unused);
-        if (spareBelow == PageLayout.First)
+        if (spareBelow is null)
         {
             unused.AddRange(replaced);
             replaced = [];
@@ -84,10 +121,13 @@ internal sealed class PageBatch
             if (page < spareBelow) replaced = replaced.Push(page);
             else _free.Push(page);
         }
+        _name = layout.NameAt(key.Key);
+        _factor = layout.Renames.Factor;
         _next = layout.Next;
         roots = Array.ConvertAll(roots, Write);
         DeleteFreePages();
-        return new CellMap(roots, cells.Bytes, cells.LatestExpiry, new PageLayout(holder, roots, _next) { Replaced = replaced });
+        layout = layout with { Holder = store.Holder, Roots = roots, Next = _next, Replaced = replaced };
+        return new CellMap(roots, cells.Bytes, cells.LatestExpiry, layout);
     }
 
     /// <summary>A list or a stream numbers its pages as it grows, so a trim frees long runs of them.</summary>
@@ -101,8 +141,8 @@ internal sealed class PageBatch
         {
             var end = start + 1;
             while (end < free.Length && free[end] == free[end - 1] + 1) end++;
-            if (HasRanges && end - start > FewPages) _deletedRanges.Add((free[start], free[end - 1] + 1));
-            else for (var i = start; i < end; i++) _pages.Add((free[i], null));
+            if (store.HasRanges && end - start > FewPages) _deletedRanges.Add((_name, free[start], free[end - 1] + 1));
+            else for (var i = start; i < end; i++) _pages.Add((_name, free[i], null));
             start = end;
         }
     }
@@ -112,7 +152,7 @@ internal sealed class PageBatch
         if (node is CellNode.Stored || node.Count == 0) return node;
         if (node is CellNode.Branch branch) node = WriteChildren(branch);
         var page = _free.TryPop(out var free) ? free : _next++;
-        _pages.Add((page, PageCodec.Write(node, withSizes: HasRanges)));
+        _pages.Add((_name, page, PageCodec.Write(node, withSizes: store.HasRanges, _factor)));
         return new CellNode.Stored(page, node.Height, node.Count, node.Sum, node.Size);
     }
 

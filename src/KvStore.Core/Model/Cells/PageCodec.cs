@@ -12,15 +12,24 @@ internal static class PageCodec
     /// <summary>Added to the height of a branch that has a size after each link.</summary>
     private const int WithSizes = MaxHeight;
 
+    /// <summary>Precedes the factor of a page that was written after a rename.</summary>
+    private const int WithFactor = MaxHeight + WithSizes + 1;
+
     /// <param name="node">The page's content.</param>
     /// <param name="withSizes">Whether a branch records the sizes of its subtrees.</param>
-    public static byte[] Write(CellNode node, bool withSizes = false)
+    /// <param name="factor">The <see cref="Renames.Factor"/> of its object.</param>
+    public static byte[] Write(CellNode node, bool withSizes = false, ulong factor = 1)
     {
         var maxSize = node is CellNode.Leaf leaf
             ? CellCodec.MaxSize(leaf.Cells)
             : node.Bytes + ((CellNode.Branch)node).Children.Length * ClockCodec.MaxVarint;
-        var buffer = ArrayPool<byte>.Shared.Rent((int)(2 * ClockCodec.MaxVarint + maxSize));
+        var buffer = ArrayPool<byte>.Shared.Rent((int)(4 * ClockCodec.MaxVarint + maxSize));
         var writer = new FieldWriter(buffer);
+        if (factor != 1)
+        {
+            writer.Count(WithFactor);
+            writer.Hash(factor);
+        }
         writer.Count(node.Height + (withSizes && node.Height > 0 ? WithSizes : 0));
         if (node is CellNode.Branch branch)
         {
@@ -42,15 +51,23 @@ internal static class PageCodec
     }
 
     /// <summary>Decodes a page; returns null if it is malformed.</summary>
-    public static CellNode? Read(ReadOnlyMemory<byte> bytes)
+    public static CellNode? Read(ReadOnlyMemory<byte> bytes) => Read(bytes, Renames.None);
+
+    /// <summary>Decodes a page, and applies those of its object's renames that have followed it.</summary>
+    public static CellNode? Read(ReadOnlyMemory<byte> bytes, Renames renames)
     {
         var reader = new FieldReader(bytes);
-        var kind = (int)reader.Count(MaxHeight + WithSizes);
+        var kind = (int)reader.Count(WithFactor);
+        if (kind == WithFactor)
+        {
+            renames = renames.Since(reader.Hash());
+            kind = (int)reader.Count(MaxHeight + WithSizes);
+        }
         var hasSizes = kind > MaxHeight;
         CellNode node = kind == 0
             ? new CellNode.Leaf(CellCodec.Read(ref reader))
             : ReadBranch(ref reader, hasSizes ? kind - WithSizes : kind, hasSizes);
-        return reader.IsDone ? node : null;
+        return reader.IsDone ? renames.ApplyTo(node) : null;
     }
 
     public static void WriteLink(ref FieldWriter writer, CellNode node)

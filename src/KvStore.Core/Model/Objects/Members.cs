@@ -127,7 +127,7 @@ internal sealed class Members
         var cell = Cells.Find(Type, name.Span)!;
         if (cell.Write == CellWrite.None) return With(cell.ToMember() with { ExpiresAt = expiresAt });
         var at = HybridTimestamp.AtMilliseconds(now).After(cell.TouchedAt);
-        var touched = new Cell(cell.Name, cell.Value, cell.Write, cell.Earlier, expiresAt, at);
+        var touched = new Cell(cell.Name, cell.Value, cell.Write, cell.Earlier, expiresAt, at, cell.InheritedHash);
         return Touch(Cells.Replace(Type, cell, touched), name, cell.Value.Length + (cell.Earlier?.Bytes ?? 0), longest: 0);
     }
 
@@ -174,7 +174,7 @@ internal sealed class Members
         Cell Versioned(Cell cell) =>
             current.Find(cell.Name.Span) is { } old && old.ExpiresAt == cell.ExpiresAt
             && old.Value.Span.SequenceEqual(cell.Value.Span)
-                ? new Cell(cell.Name, cell.Value, old.Write, old.Earlier, old.ExpiresAt)
+                ? new Cell(cell.Name, cell.Value, old.Write, old.Earlier, old.ExpiresAt, inheritedHash: old.InheritedHash)
                 : cell;
     }
 
@@ -192,8 +192,20 @@ internal sealed class Members
     /// <summary>Returns whether it is the same stored collection, in which only single members have changed.</summary>
     internal bool Continues(Members? earlier) => Origin is not null && Origin == earlier?.Origin && !IsRearranged;
 
+    /// <summary>Returns the same members without their origin, so that they are written in full and take over no pages.</summary>
+    internal Members AsCopy() => new(Type, Cells, origin: null) { TouchedBytes = Bytes, Longest = Longest };
+
+    /// <summary>
+    /// Whether they come from another key than the one with these stored cells, and take its pages along. Only a rename gives a
+    /// key the members of another without <see cref="AsCopy"/>. Cells of a type that has lost a conflict must stay behind.
+    /// </summary>
+    internal bool TakesPagesTo(CellMap? stored) =>
+        Origin is { IsLarge: true, Pages.HasRenames: true } origin && origin != stored && !IsRebuilt
+        && ObjectTypes.WithCells.All(type => type == Type || origin.CountOf(type) == 0);
+
     /// <summary>Returns the bytes needed to write the object over these stored cells.</summary>
-    internal long BytesToWriteOn(CellMap stored) => Origin == stored && stored.IsLarge ? TouchedBytes : Bytes;
+    internal long BytesToWriteOn(CellMap stored) =>
+        (Origin == stored && stored.IsLarge) || TakesPagesTo(stored) ? TouchedBytes : Bytes;
 
     private Members Touch(CellMap cells, ReadOnlyMemory<byte> name, long valueBytes, int longest) =>
         Changed(cells, Origin is null ? Touched : Touched.Push(name), Cuts, Cell.Overhead + name.Length + valueBytes, longest);

@@ -11,7 +11,7 @@ namespace KvStore.Core.Objects;
 /// </summary>
 internal static class ObjectCodec
 {
-    public const int MaxDigest = (4 * CellMap.Trees + 7) * ClockCodec.MaxVarint;
+    private const int MaxPlainDigest = (4 * CellMap.Trees + 7) * ClockCodec.MaxVarint;
 
     /// <summary>The kind of a sibling that is a counter's total. A lower kind is its type, a higher one its type + 1.</summary>
     private const int Total = 5;
@@ -22,6 +22,12 @@ internal static class ObjectCodec
     /// <summary>Added to the type of a removal that has a first and a last name.</summary>
     private const int Cut = 16;
 
+    /// <summary>The kind of the entry that names the source of a rename, among the removals.</summary>
+    private const int Rename = 2 * Cut;
+
+    /// <summary>Begins a digest with the name of its pages. Any other begins with its next page number, which is never 0.</summary>
+    private const int WithName = 0;
+
     private enum Form
     {
         Inline = 0,
@@ -29,9 +35,12 @@ internal static class ObjectCodec
         DigestWithChange = 2,
     }
 
+    public static int MaxDigest(CellMap cells) =>
+        MaxPlainDigest + (cells.Layout?.Name is { } name ? name.Length + ClockCodec.MaxDot + 4 * ClockCodec.MaxVarint : 0);
+
     public static long MaxSize(SiblingSet set)
     {
-        var size = MaxDigest + (!set.Cells.IsLarge ? MaxSize(set.Cells) : 0);
+        var size = MaxDigest(set.Cells) + (!set.Cells.IsLarge ? MaxSize(set.Cells) : 0);
         if (set.Cells.Change is { } change)
             size += ClockCodec.MaxSize(change.BaseContext) + MaxSize(change.Written) + change.Bytes - change.Written.Bytes;
         foreach (var sibling in set.Siblings)
@@ -133,7 +142,15 @@ internal static class ObjectCodec
     /// <summary>Writes the roots of a large map, without its holder.</summary>
     public static void WriteDigest(ref FieldWriter writer, CellMap cells, ObjectType last)
     {
-        writer.Count(cells.Layout!.Next);
+        if (cells.Layout!.Name is { } name)
+        {
+            var renames = cells.Layout.Renames;
+            writer.Count(WithName);
+            writer.Bytes(name.Memory);
+            writer.Hash(renames.Factor);
+            if (renames.Factor != 1) Write(ref writer, renames.Last);
+        }
+        writer.Count(cells.Layout.Next);
         writer.Count(cells.Bytes);
         for (var i = 0; i < CellMap.Trees; i++)
         {
@@ -146,18 +163,50 @@ internal static class ObjectCodec
 
     public static CellMap ReadDigest(ref FieldReader reader, NodeId holder, ObjectType last)
     {
-        var (next, bytes, roots) = (reader.Count(), reader.Count(), new CellNode[CellMap.Trees]);
+        var roots = new CellNode[CellMap.Trees];
+        var layout = new PageLayout(holder, roots, reader.Count());
+        if (layout.Next == WithName)
+        {
+            var name = ReadKey(ref reader);
+            var factor = reader.Hash();
+            var renames = factor == 1 ? Renames.None : new Renames(ReadWrite(ref reader), factor);
+            layout = layout with { Name = name, Renames = renames, Next = reader.Count() };
+            reader.Require(ulong.IsOddInteger(factor) && layout.Next != WithName);
+        }
+        var bytes = reader.Count();
         for (var i = 0; i < CellMap.Trees; i++)
             roots[i] = HasTree(last, i) ? PageCodec.ReadLink(ref reader, (int)reader.Count(PageCodec.MaxHeight)) : CellNode.Empty;
         var latestExpiry = last >= ObjectType.Stream ? reader.Count(Member.MaxExpiry) : 0;
-        return new CellMap(roots, bytes, latestExpiry, new PageLayout(holder, roots, next));
+        return new CellMap(roots, bytes, latestExpiry, layout);
     }
+
+    /// <summary>The name outlives the message or record that it came from, so it is copied.</summary>
+    private static Key ReadKey(ref FieldReader reader)
+    {
+        reader.Require(Key.TryCreate(reader.Bytes().ToArray(), out var key, out _));
+        return key;
+    }
+
+    private static void Write(ref FieldWriter writer, CellWrite write)
+    {
+        writer.Dot(write.Dot);
+        writer.Number(write.Timestamp.Value);
+    }
+
+    private static CellWrite ReadWrite(ref FieldReader reader) => new(reader.Dot(), new HybridTimestamp(reader.Number()));
 
     private static void Write(ref FieldWriter writer, CellChange change, ObjectType last)
     {
         writer.Clock(change.BaseContext);
         WriteInline(ref writer, change.Written, last);
-        writer.Count(change.Removed.Count + change.Cuts.Count);
+        writer.Count(change.Removed.Count + change.Cuts.Count + (change.Rename is null ? 0 : 1));
+        if (change.Rename is { } rename)
+        {
+            writer.Count(Rename);
+            writer.Bytes(rename.Source.Memory);
+            writer.Hash(rename.SourceSum);
+            Write(ref writer, rename.Write);
+        }
         foreach (var (type, name) in change.Removed)
         {
             writer.Count((int)type - 1);
@@ -177,14 +226,21 @@ internal static class ObjectCodec
         var written = ReadInline(ref reader, clock, last);
         List<(ObjectType, ReadOnlyMemory<byte>)> removed = [];
         List<(ObjectType, CellSpan)> cuts = [];
+        CellRename? rename = null;
         for (var left = reader.Items(); left > 0 && reader.IsValid; left--)
         {
-            var kind = reader.Count(2 * Cut - 1);
+            var kind = reader.Count(Rename);
+            if (kind == Rename)
+            {
+                rename = new CellRename(ReadKey(ref reader), reader.Hash(), ReadWrite(ref reader));
+                reader.Require(rename.Write.Dot.Counter > 0 && clock.Covers(rename.Write.Dot));
+                continue;
+            }
             var type = (ObjectType)(kind % Cut + 1);
             reader.Require(type <= ObjectTypes.Last && (kind < Cut || type.HasRanges()));
             if (kind < Cut) removed.Add((type, reader.Bytes()));
             else cuts.Add((type, new CellSpan(reader.Bytes(), reader.Bytes())));
         }
-        return new CellChange(baseContext, written, removed) { Cuts = cuts };
+        return new CellChange(baseContext, written, removed) { Cuts = cuts, Rename = rename };
     }
 }

@@ -60,8 +60,8 @@ internal static class ObjectWrites
             Request = mark, Timestamp = write.Timestamp, ExpiresAt = expiresAt, TouchedAt = touchedAt,
             Part = ObjectPart.HeadOf(members.Type, decidedAt, OverwrittenTotals(held)),
         };
-        var cells = continues && !members.IsRebuilt
-            ? Change(held, members, write)
+        var cells = continues && !members.IsRebuilt ? Change(held, members, write)
+            : members.TakesPagesTo(held.Cells) ? Rename(held, members, write)
             : CellMap.None.WithAll(members.Type, [.. members.Cells.All(members.Type).Select(cell =>
                 continues && cell.Write != CellWrite.None ? cell : Cell.Of(cell.ToMember(), write))]);
         return Add(held, held.Context, head, stays: static sibling => sibling.IsTotal).With(cells);
@@ -162,6 +162,27 @@ internal static class ObjectWrites
         {
             Cuts = [.. members.Cuts.Select(range => (members.Type, range))],
         });
+    }
+
+    /// <summary>Takes over the cells of another key, with the changes that the batch has made to them at either key.</summary>
+    private static CellMap Rename(SiblingSet held, Members members, CellWrite write)
+    {
+        var source = members.Origin!;
+        List<Cell> written = [];
+        List<(ObjectType, ReadOnlyMemory<byte>)> removed = [];
+        var byName = Comparer<ReadOnlyMemory<byte>>.Create(static (a, b) => a.Span.SequenceCompareTo(b.Span));
+        foreach (var name in new SortedSet<ReadOnlyMemory<byte>>(members.Touched, byName))
+        {
+            if (members.Find(name.Span) is { } member) written.Add(Cell.Of(member, write));
+            else removed.Add((members.Type, name));
+        }
+
+        var change = new CellChange(held.Context, CellMap.None.WithAll(members.Type, [.. written]), removed)
+        {
+            Cuts = [.. members.Cuts.Select(range => (members.Type, range))],
+            Rename = new CellRename(source.Pages!.Key, source.Sum, write),
+        };
+        return change.ApplyToSource(source).With(change);
     }
 
     /// <summary>The state with one more sibling, and without cells.</summary>

@@ -25,15 +25,19 @@ internal sealed class CallEvaluator(ReplicaState state, KeyQueues queues, Client
     private SeenEvents SeenAsPrimary => state.Role == ReplicaRole.Primary ? state.Seen : SeenEvents.None;
 
     /// <summary>Returns a merge for this key that must first fetch a large object's members from a peer, or null.</summary>
-    public LargeMerge? MergeNeedingFetch(ReplicaCall call, int keyIndex, SiblingSet held)
+    public LargeMerge? MergeNeedingFetch(ReplicaCall call, int keyIndex, BucketKey key, SiblingSet held)
     {
         if (call.IsConditionalMerge || (call.Set is { Cells.IsLarge: false } && !held.Cells.IsLarge))
             return null;
         for (var i = 0; call.StateAt(keyIndex, i) is { } incoming; i++)
         {
-            if ((held.Cells.IsLarge || incoming.Cells.IsLarge)
-                && MergeOf(held, incoming, call.SeenBySender) is { NeedsFetch: true } merge && !call.HasFetched(incoming))
-                return merge;
+            if (!held.Cells.IsLarge && !incoming.Cells.IsLarge)
+                continue;
+            if (MergeOf(call, key, held, incoming) is not { NeedsFetch: true } merge || call.HasFetched(incoming))
+                continue;
+
+            // A fetch is stored alone, so it starts from the stored cells even if the call renames them.
+            return state.Reserved.RenamingFrom(key, held) is null ? merge with { Held = held } : null;
         }
 
         return null;
@@ -65,6 +69,9 @@ internal sealed class CallEvaluator(ReplicaState state, KeyQueues queues, Client
             && PartRecords.LacksResults(state.Reserved, next[0], call.States))
             return Refuse(call, Refusal.Busy, effects);
 
+        if (!state.Reserved.IsEmpty && ChangesAnySource(call, next))
+            return Refuse(call, Refusal.Busy, effects);
+
         if (call.Kind == CallKind.Discard && next[0].Cells.IsLarge)
         {
             state.OnDamageFound(call.Keys![0].Key, effects);
@@ -75,7 +82,12 @@ internal sealed class CallEvaluator(ReplicaState state, KeyQueues queues, Client
         {
             // A part's record comes first. It must not count as ended if the merge of a result throws.
             for (var i = call.States.Length - 1; i >= 0; i--)
-                next[i] = Merge(call.Keys![i].Key, next[i], call.States[i].Set, SeenEvents.None, time);
+            {
+                if (i == 0 && PartRecords.LacksSource(state.Reserved, call.States, next))
+                    return Refuse(call, Refusal.Busy, effects);
+                next[i] = Merge(call, call.Keys![i].Key, next[i], call.States[i].Set, time);
+            }
+
             return call.Batch is null || RunBatch(call, next, time, effects);
         }
         catch (CellsException failure)
@@ -112,14 +124,18 @@ internal sealed class CallEvaluator(ReplicaState state, KeyQueues queues, Client
                     return Refuse(call, Refusal.ConditionFailed, effects);
                 if (!state.Reserved.IsEmpty && Bypasses(call, pending.Key, next))
                     return Refuse(call, Refusal.Reserved, effects);
+                if (!state.Reserved.IsEmpty && ChangesSource(call, 0, pending.Key, next))
+                    return Refuse(call, Refusal.Busy, effects);
                 var incoming = call.LacksValue ? KeptValue.Restore(call.Set!, next) : call.Set;
                 if (incoming is null)
                     return Refuse(call, Refusal.ConditionFailed, effects);
-                next = Merge(pending.Key, next, incoming, call.SeenBySender, time);
+                next = Merge(call, pending.Key, next, incoming, time);
                 return true;
             case CallKind.Coordinate:
                 if (call.Write is not null && !state.ReservationsOf(pending.Key).IsEmpty)
                     return Refuse(call, Refusal.Reserved, effects);
+                if (call.Batch is not null && !state.Reserved.IsEmpty && ChangesSource(call, 0, pending.Key, next))
+                    return Refuse(call, Refusal.Busy, effects);
                 if (call.IsConditionalWrite && !CanVouch(pending.Key, next, call.Term))
                     return Refuse(call, Refusal.ConditionFailed, effects);
                 return call.Write is { } write
@@ -154,6 +170,39 @@ internal sealed class CallEvaluator(ReplicaState state, KeyQueues queues, Client
         : !merge.Term.IsNone && merge.Replies.IsEmpty && !held.Context.Covers(merge.Set!.Context)
             && state.Reserved.IsBypassedBy(key, merge.Set.Context);
 
+    private bool ChangesAnySource(ReplicaCall call, SiblingSet[] held)
+    {
+        for (var i = 0; i < held.Length; i++)
+        {
+            if (ChangesSource(call, i, call.Keys![i].Key, held[i]))
+                return true;
+        }
+
+        return false;
+    }
+
+    /// <summary>
+    /// Whether a call would change the cells that a prepared part renames, without ending that part. They are the only copy of
+    /// the part's result: if a repair changed them at each primary, none could commit it.
+    /// </summary>
+    private bool ChangesSource(ReplicaCall call, int keyIndex, BucketKey key, SiblingSet held)
+    {
+        if (state.Reserved.RenamingFrom(key, held) is not { } part)
+            return false;
+        for (var i = 0; call.StateAt(keyIndex, i) is { } incoming; i++)
+        {
+            var mayRemoveReaped = call.SeenBySender != SeenEvents.None && incoming.Cells.Sum != held.Cells.Sum;
+            if (held.Context.Covers(incoming.Context) && !mayRemoveReaped)
+                continue;
+
+            // No fetch has preceded this merge, which therefore must not need one.
+            if (!call.Ends(part) || (call.Batch is null && MergeOf(call, key, held, incoming).NeedsFetch))
+                return true;
+        }
+
+        return false;
+    }
+
     /// <summary>Whether a quorum read of this replica would have told the leader nothing new about a key.</summary>
     private bool MeetsCondition(ReplicaCall merge, int keyIndex, BucketKey key, SiblingSet held) =>
         CanVouch(key, held, merge.Term) && !merge.StateAt(keyIndex, 0)!.Cells.IsLarge
@@ -164,12 +213,12 @@ internal sealed class CallEvaluator(ReplicaState state, KeyQueues queues, Client
         state.Meta.IsCompletePrimary && state.Terms.IsConfirmed(term) && !held.Cells.IsLarge
         && state.ReservationsOf(key).IsEmpty && !state.IsDamaged(key);
 
-    private SiblingSet Merge(BucketKey key, SiblingSet held, SiblingSet incoming, SeenEvents seenBySender, ReplicaTime time)
+    private SiblingSet Merge(ReplicaCall call, BucketKey key, SiblingSet held, SiblingSet incoming, ReplicaTime time)
     {
         if (PartKeys.IsRecord(key))
             return PartRecords.Merge(state.Reserved, key, held, incoming, seen: SeenAsPrimary);
         writes.Observe(held, incoming, time);
-        var merged = MergeOf(held, incoming, seenBySender).Result();
+        var merged = MergeOf(call, key, held, incoming).Result();
         if (IsConflict(held, incoming, merged))
             state.Replies.RecentConflicts.Add(key, time.Now);
         return merged;
@@ -186,8 +235,11 @@ internal sealed class CallEvaluator(ReplicaState state, KeyQueues queues, Client
 
     private static bool MayHideConflict(SiblingSet input) => !input.IsPlain || Touches.HasAny(input);
 
-    private LargeMerge MergeOf(SiblingSet held, SiblingSet incoming, SeenEvents seenBySender) =>
-        new(held, incoming, SeenAsPrimary, seenBySender);
+    private LargeMerge MergeOf(ReplicaCall call, BucketKey key, SiblingSet held, SiblingSet incoming)
+    {
+        var merge = new LargeMerge(held, incoming, SeenAsPrimary, call.SeenBySender);
+        return call.Renames is { } renames ? renames.Adjust(key, merge, call.StoredCellsOf) : merge;
+    }
 
     private bool Write(ReplicaCall call, WriteRequest write, ref SiblingSet next, ReplicaTime time, List<ReplicaEffect> effects)
     {
@@ -222,7 +274,7 @@ internal sealed class CallEvaluator(ReplicaState state, KeyQueues queues, Client
             if (batch.IsConditional && !CanVouch(batch.Keys[i].Name, next[i], call.Term))
                 return Refuse(call, Refusal.ConditionFailed, effects);
             foreach (var peerState in batch.Keys[i].PeerStates)
-                next[i] = Merge(batch.Keys[i].Name, next[i], peerState, SeenEvents.None, time);
+                next[i] = Merge(call, batch.Keys[i].Name, next[i], peerState, time);
             if (time.IsExpiryUncertain(next[i]) && batch.Part is not { Finishes: true })
                 return Refuse(call, Refusal.NotReady, effects);
         }

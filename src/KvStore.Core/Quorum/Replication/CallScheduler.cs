@@ -3,6 +3,7 @@ using KvStore.Core.Causality;
 using KvStore.Core.Cells;
 using KvStore.Core.Clocks;
 using KvStore.Core.Identity;
+using KvStore.Core.Transactions;
 
 namespace KvStore.Core.Replication;
 
@@ -158,7 +159,7 @@ internal sealed class CallScheduler
                 pending.Waiting[parked++] = call;
             else if (needsSeparateStore = !pending.CanShareStore(call))
                 break;
-            else if ((mergeToFetch = _evaluator.MergeNeedingFetch(call, 0, next)) is not null)
+            else if ((mergeToFetch = _evaluator.MergeNeedingFetch(call, 0, pending.Key, next)) is not null)
                 break;
             else if (_evaluator.TryApply(pending, call, ref next, time, effects))
                 pending.InFlight.Add(call);
@@ -191,12 +192,12 @@ internal sealed class CallScheduler
         }
 
         var keys = call.Keys!;
-        for (var i = 0; i < keys.Length; i++)
+        if (call.Renames is { } renames && PartKeys.IsRecord(keys[0].Key) && !renames.HasAllSources(call.StoredCellsOf))
+            _state.Reserved.OnSourceLacking(PartKeys.TransactionOf(keys[0].Key));
+        if (NextFetchOf(call) is var (fetched, mergeToFetch))
         {
-            if (_evaluator.MergeNeedingFetch(call, i, keys[i].StoredState!) is not { } mergeToFetch)
-                continue;
             call.ResetScan();
-            Fetches.Begin(keys[i], mergeToFetch, time, effects);
+            Fetches.Begin(fetched, mergeToFetch, time, effects);
             return;
         }
 
@@ -207,6 +208,26 @@ internal sealed class CallScheduler
             _stores.StoreMultiKey(call, next, lastMinted, time, effects);
         _state.Incarnation.Extend(effects);
         Resume(keys, time, effects);
+    }
+
+    /// <summary>
+    /// Returns the next key that a multi-key call must fetch. A fetch is stored alone, so the source of a rename comes last. It
+    /// would otherwise lose its cells although the result may never arrive.
+    /// </summary>
+    private (PendingKey Key, LargeMerge Merge)? NextFetchOf(ReplicaCall call)
+    {
+        (PendingKey, LargeMerge)? ofSource = null;
+        for (var i = 0; i < call.Keys!.Length; i++)
+        {
+            var pending = call.Keys[i];
+            if (_evaluator.MergeNeedingFetch(call, i, pending.Key, pending.StoredState!) is not { } merge)
+                continue;
+            if (call.Renames?.IsSource(pending.Key) != true || merge.Arriving.Cells.IsLarge)
+                return (pending, merge);
+            ofSource ??= (pending, merge);
+        }
+
+        return ofSource;
     }
 
     /// <summary>Fails the reads and writes of an unreadable key. Merges proceed, and restore it.</summary>

@@ -56,7 +56,7 @@ internal sealed class PendingFetches(
         stores.Store(pending, result, state.Incarnation.LastMinted, effects);
         pending.Fetch = null;
         // A leader serves its state without the change that it is proposing. That state is the base to which the change applies.
-        if (fetch.HasCause || (fetch.Cause.Cells.Change is { } change && result.Context.Covers(change.BaseContext)))
+        if (fetch.HasCause || fetch.Cause.Cells.Change?.FollowsFrom(result.Context) == true)
             pending.Waiting.Find(waiting => waiting.Carries(pending, fetch.Cause))?.OnFetched(fetch.Cause);
         else
             RefuseWaiting(pending, waiting => waiting.Carries(pending, fetch.Cause), time, effects);
@@ -88,7 +88,7 @@ internal sealed class PendingFetches(
     private static void DropStagedPages(PendingKey pending, List<ReplicaEffect> effects)
     {
         if (pending.Fetch!.HasStagedPages)
-            effects.Add(new ReplicaEffect.WritePages(pending.Key, PageBatch.DeletingBeyond(pending.StoredState!.Cells)));
+            effects.Add(new ReplicaEffect.WritePages(pending.Key, pending.Fetch.DeletionOfStaged()));
     }
 
     private void RefuseWaiting(PendingKey pending, Predicate<ReplicaCall> which, ReplicaTime time, List<ReplicaEffect> effects)

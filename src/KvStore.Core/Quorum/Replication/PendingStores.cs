@@ -205,10 +205,9 @@ internal sealed class PendingStores(ReplicaState state, KeyQueues queues, int sm
             if (!isUndecodable(key))
                 continue;
             var ticket = NextTicket();
-            effects.Add(new ReplicaEffect.Store(ticket, key, SiblingSet.Empty, [])
-            {
-                Pages = PageBatch.DeletingBeyond(CellMap.None),
-            });
+            var pages = Pages is null ? null : new PageBatch(Pages, key);
+            pages?.DeleteRemains(CellMap.None);
+            effects.Add(new ReplicaEffect.Store(ticket, key, SiblingSet.Empty, []) { Pages = pages });
         }
 
         // The last scan has skipped what it could not read, which may be readable again.
@@ -323,11 +322,12 @@ internal sealed class PendingStores(ReplicaState state, KeyQueues queues, int sm
         state.Tree.Grow(state.Role, effects);
         _isTreeUncertain = false;
         var fallbackFor = last.FallbackFor;
+        var taken = TakenNames(last);
 
         // The keys form one storage batch. A crash between them would otherwise leave half of a command.
         foreach (var other in last.StoredWith)
-            effects.Add(StoreOf(ticket, other, fallbackFor) with { HasMoreInBatch = true });
-        effects.Add(StoreOf(ticket, last, fallbackFor));
+            effects.Add(StoreOf(ticket, other, fallbackFor, taken) with { HasMoreInBatch = true });
+        effects.Add(StoreOf(ticket, last, fallbackFor, taken));
 
         // A key is loaded and then found damaged, so the next scan skips it. This store has subtracted its old hash all the same,
         // and the tree would never match those of the other primaries.
@@ -335,12 +335,32 @@ internal sealed class PendingStores(ReplicaState state, KeyQueues queues, int sm
             state.Tree.Rebuild(state.Role, effects);
     }
 
-    private ReplicaEffect.Store StoreOf(StoreTicket ticket, PendingKey pending, IReadOnlyList<NodeId> fallbackFor)
+    /// <summary>Returns the names of the pages that a store passes from one of its keys to another, or null.</summary>
+    private static HashSet<Key>? TakenNames(PendingKey last)
+    {
+        if (last.StoredWith.Length == 0)
+            return null;
+        HashSet<Key>? taken = null;
+        foreach (var pending in last.StoredWith.Append(last))
+        {
+            var storedName = pending.StoredState!.Cells.Layout?.NameAt(pending.Key.Key);
+            if (pending.Storing!.Cells.Layout?.Name is not { } name || name == storedName)
+                continue;
+            taken ??= [];
+            var isFirst = taken.Add(name);
+            Invariant.Check(isFirst, "pages pass to only one key");
+        }
+
+        return taken;
+    }
+
+    private ReplicaEffect.Store StoreOf(
+        StoreTicket ticket, PendingKey pending, IReadOnlyList<NodeId> fallbackFor, HashSet<Key>? taken)
     {
         var wasDamaged = state.ClearDamage(pending.Key);
         var held = pending.StoredState!;
         var next = pending.Storing!;
-        var pages = ToStoredForm(pending, ref next, wasDamaged);
+        var pages = ToStoredForm(pending, ref next, wasDamaged, taken);
         pending.Storing = next;
         state.Tree.Update(pending.Key, held.Hash, next.Hash);
         _isTreeUncertain |= wasDamaged && !held.IsEmpty;
@@ -353,7 +373,7 @@ internal sealed class PendingStores(ReplicaState state, KeyQueues queues, int sm
     }
 
     /// <summary>Converts a state to the form stored in its record, and returns the resulting page changes, or null.</summary>
-    private PageBatch? ToStoredForm(PendingKey pending, ref SiblingSet next, bool wasDamaged)
+    private PageBatch? ToStoredForm(PendingKey pending, ref SiblingSet next, bool wasDamaged, HashSet<Key>? taken)
     {
         if (Pages is null)
             return null;
@@ -365,11 +385,13 @@ internal sealed class PendingStores(ReplicaState state, KeyQueues queues, int sm
         if (!mayChangePages)
             return null;
 
+        var pages = new PageBatch(Pages, pending.Key) { EndsStaging = endsStaging };
+        var isRenamed = stored.Layout is { } layout && taken?.Contains(layout.NameAt(pending.Key.Key)) == true;
+
         // An unreadable record does not tell which pages it had. Unless all others are deleted, they stay on disk forever.
-        var pages = wasDamaged ? PageBatch.DeletingBeyond(cells) : new PageBatch();
-        pages.EndsStaging |= endsStaging;
-        pages.HasRanges = Pages.HasRanges;
-        next = Open(pending.Key, next.With(pages.ToStoredForm(stored, cells, smallObjectBytes, Pages.Holder)));
+        if (wasDamaged && !isRenamed)
+            pages.DeleteRemains(cells);
+        next = Open(pending.Key, next.With(pages.ToStoredForm(stored, cells, smallObjectBytes, isRenamed)));
         return pages;
     }
 

@@ -1,8 +1,10 @@
 using System.Collections.Immutable;
 using KvStore.Core.AntiEntropy;
 using KvStore.Core.Causality;
+using KvStore.Core.Cells;
 using KvStore.Core.Identity;
 using KvStore.Core.Leaders;
+using KvStore.Core.Transactions;
 
 namespace KvStore.Core.Replication;
 
@@ -95,8 +97,15 @@ internal sealed class ReplicaCall(CallId id, CallKind kind, RingEpoch epoch)
     public ImmutableArray<KeyState> States
     {
         get => _rare?.States ?? [];
-        init => Rare.States = value;
+        init
+        {
+            Rare.States = value;
+            Rare.Renames = RenameSet.In(value);
+        }
     }
+
+    /// <summary>The renames among the <see cref="States"/>; null if there are none.</summary>
+    public RenameSet? Renames => _rare?.Renames;
 
     /// <summary>Whether the call was already waiting at the previous slow-fetch notification.</summary>
     public bool HasWaited { get; set; }
@@ -126,6 +135,17 @@ internal sealed class ReplicaCall(CallId id, CallKind kind, RingEpoch epoch)
     {
         var keyIndex = Keys is null ? 0 : Array.IndexOf(Keys, key);
         return Batch?.Keys[keyIndex].PeerStates.Contains(state) ?? StateAt(keyIndex, 0) == state;
+    }
+
+    /// <summary>Returns the stored cells of one of a multi-key call's keys; none for any other key.</summary>
+    public CellMap StoredCellsOf(BucketKey key) =>
+        Array.Find(Keys!, pending => pending.Key == key)?.StoredState!.Cells ?? CellMap.None;
+
+    /// <summary>Whether it is the end of a part, as a leader's step or as a merge.</summary>
+    public bool Ends(PreparedPart part)
+    {
+        var isEnd = Batch?.Part?.Finishes ?? (States is [var first, ..] && PartEnd.In(first.Set) is not null);
+        return isEnd && Keys?[0].Key == PartKeys.RecordOf(part.Name.Id);
     }
 
     public bool HasFetched(SiblingSet state) => _rare?.Fetched?.Contains(state) == true;
@@ -159,6 +179,8 @@ internal sealed class ReplicaCall(CallId id, CallKind kind, RingEpoch epoch)
         public SeenEvents SeenBySender { get; set; } = SeenEvents.None;
 
         public ImmutableArray<KeyState> States { get; set; } = [];
+
+        public RenameSet? Renames { get; set; }
 
         public NodeId? FallbackFor { get; set; }
 

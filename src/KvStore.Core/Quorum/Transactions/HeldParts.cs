@@ -55,6 +55,27 @@ internal sealed class HeldParts
     public bool IsStored(PreparedPart part) =>
         Find(_entries.GetValueOrDefault(part.Name.Id), part.Version.Dot) is { IsStored: true };
 
+    /// <summary>Returns the part that renames exactly the cells that a key has here, or null.</summary>
+    public PreparedPart? RenamingFrom(BucketKey key, SiblingSet held)
+    {
+        if (IsEmpty || held.Cells.IsEmpty) return null;
+        foreach (var entry in EntriesOf(key))
+        {
+            if (!entry.LacksSource && entry.Part.Renames?.Takes(key, held.Cells) == true) return entry.Part;
+        }
+
+        return null;
+    }
+
+    /// <summary>
+    /// Records that this replica cannot commit a transaction's renames alone. Its other sources then need no protection, which
+    /// would keep out the results that it needs: in a swap, each source also gets one.
+    /// </summary>
+    public void OnSourceLacking(RequestId transaction)
+    {
+        foreach (var entry in _entries.GetValueOrDefault(transaction) ?? []) entry.LacksSource = true;
+    }
+
     /// <summary>Whether a write was made without knowing of a part. One that follows the part's dots proves its end.</summary>
     public bool IsBypassedBy(BucketKey key, VersionVector written)
     {
@@ -272,6 +293,8 @@ internal sealed class HeldParts
         public BucketKey Mark { get; } = PartKeys.MarkOf(part.Name.Id, part.Round);
 
         public bool IsStored { get; set; }
+
+        public bool LacksSource { get; set; }
 
         public int Checks { get; set; }
     }

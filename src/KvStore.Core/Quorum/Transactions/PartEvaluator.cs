@@ -51,8 +51,15 @@ internal sealed class PartEvaluator(ReplicaState state, ClientWrites writes)
             results[i - 1] = new KeyState(key.Name, result);
             if (!result.IsEmpty) changes.Add(new PartReceipt.Change(key.Name, key.Content.Exists, result.Hash));
             // Nobody can serve the result of a large object yet, so whoever stores its change must have its base.
-            (key.IsChanged, key.NeedsRepair) = (false, result.Cells.IsLarge);
+            key.NeedsRepair = result.Cells.Change is { Rename: null };
+            key.IsChanged = false;
             key.IsUsedByWrite &= result.IsEmpty;
+        }
+
+        // The base of a renamed object is at its former key.
+        if (RenameSet.In(results) is { } renames)
+        {
+            foreach (var key in batch.Keys) key.NeedsRepair |= renames.IsSource(key.Name);
         }
 
         var value = PreparedPart.Encode(step.Step, firstCounter, results);
@@ -74,10 +81,13 @@ internal sealed class PartEvaluator(ReplicaState state, ClientWrites writes)
         batch.Run(next, state.Replies, time, state.Reserved);
         if (end is null || batch.IsVoid || batch.Calls[0].Result != RequestResult.Done) return Refusal.None;
         var sent = new SiblingSet[next.Length];
+        var renames = RenameSet.In(results);
+        var before = renames is null ? [] : next.ToArray();
         foreach (var (name, result) in results)
         {
             var i = indexes[name];
             var merge = new LargeMerge(next[i], result, state.Seen, SeenEvents.None);
+            merge = renames?.Adjust(name, merge, source => before[indexes[source]].Cells) ?? merge;
             if (merge.NeedsFetch) return Refusal.Unreadable;
             writes.Observe(next[i], result, time);
             var merged = next[i] = merge.Result();

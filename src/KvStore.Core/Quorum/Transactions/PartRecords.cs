@@ -60,6 +60,27 @@ internal static class PartRecords
         return false;
     }
 
+    /// <summary>
+    /// Whether states that begin with a part's record leave a replica with other cells than those that the part renames, because
+    /// it has a concurrent write. It could not commit the part alone, so it must not count toward the majority that stores it.
+    /// </summary>
+    /// <param name="parts">The replica's parts.</param>
+    /// <param name="states">The states that have arrived.</param>
+    /// <param name="merged">The results of their merges.</param>
+    public static bool LacksSource(HeldParts parts, ImmutableArray<KeyState> states, SiblingSet[] merged)
+    {
+        if (!PartKeys.IsRecord(states[0].Key)) return false;
+        for (var i = 1; i < states.Length; i++)
+        {
+            var (key, sent) = states[i];
+            if (!sent.Cells.IsLarge || sent.Cells.Sum == merged[i].Cells.Sum) continue;
+            var prepared = parts.In(PartKeys.TransactionOf(states[0].Key), states[0].Set);
+            if (prepared.Exists(part => part.Renames?.Takes(key, sent.Cells) == true)) return true;
+        }
+
+        return false;
+    }
+
     /// <summary>Returns the states with which a replica ends its own part, without a leader.</summary>
     public static ImmutableArray<KeyState> EndOf(PreparedPart part, TransactionDecision decision) =>
     [

@@ -1,9 +1,11 @@
 using System.Collections.Immutable;
+using System.Runtime.CompilerServices;
 using System.Runtime.InteropServices;
 using KvStore.Core.AntiEntropy;
 using KvStore.Core.Binary;
 using KvStore.Core.Buckets;
 using KvStore.Core.Causality;
+using KvStore.Core.Cells;
 using KvStore.Core.Identity;
 
 namespace KvStore.Core.Transactions;
@@ -21,6 +23,8 @@ internal sealed class PreparedPart
 
     /// <summary>A commit needs the results twice. A race only decodes them twice.</summary>
     private List<KeyState>? _decoded;
+
+    private StrongBox<RenameSet?>? _renames;
 
     private PreparedPart(Sibling version, ref FieldReader fields)
     {
@@ -52,6 +56,9 @@ internal sealed class PreparedPart
     public ImmutableArray<BucketKey> Keys { get; }
 
     public ulong Stamp => StampOf(Version.Dot);
+
+    /// <summary>The large objects that it renames; null if there are none.</summary>
+    public RenameSet? Renames => (_renames ??= new StrongBox<RenameSet?>(RenameSet.In(Results()))).Value;
 
     public bool ChangesAnyKey => Array.Exists(_results, static result => !result.IsEmpty);
 

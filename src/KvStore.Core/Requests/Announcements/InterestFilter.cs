@@ -22,7 +22,7 @@ internal sealed class InterestFilter
 
     public bool HasExpiries => _inExpiries > 0;
 
-    public bool MayContain(BucketKey key) => _counts is { } counts
+    public bool MayContain(BucketKey key) => _counts is { } counts && !StagingKeys.Contains(key.Key.Span)
         && (_inAnyBucket > 0 || Volatile.Read(ref counts[SlotOf(key)]) > 0
             || Volatile.Read(ref counts[SlotOf(key with { Key = default })]) > 0);
 

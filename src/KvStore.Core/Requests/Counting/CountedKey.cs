@@ -42,7 +42,9 @@ internal readonly record struct CountedKey(long Bytes, long ExpiresAt)
     public bool IsInDueIndex(BucketKey name, SiblingSet state) =>
         ExpiresAt == 0 || DueKey.Of(name, state)?.Second == DueKey.SecondOf(ExpiresAt);
 
-    internal KeyTotals TallyOf(Key key) => new(1, Bytes, ExpiresAt == 0 ? 0 : 1, StableHash.Of(key.Span));
+    internal KeyTotals TallyOf(Key key) => StagingKeys.Contains(key.Span)
+        ? new(Keys: 0, Bytes, Expiring: 0, Names: 0)
+        : new(1, Bytes, ExpiresAt == 0 ? 0 : 1, StableHash.Of(key.Span));
 
     private static long Later(long a, long b) => a == 0 || b == 0 ? 0 : Math.Max(a, b);
 }

@@ -96,11 +96,13 @@ internal sealed class LogCopies
         }
         foreach (var (name, result) in _committed.Where(entry => takes(entry.Key)))
         {
-            var record = _rows.TryGet(_bucket.Record(name), out var stored)
-                ? Decode(name, stored)
-                : new StrongRecord(default, new RecentReplies());
-            yield return (name, record with { Value = result.ApplyTo(record.Value) });
+            var record = Find(name);
+            var before = result.Source is { } source ? Find(source) : record;
+            yield return (name, record with { Value = result.ApplyTo(before.Value) });
         }
+
+        StrongRecord Find(Key key) =>
+            _rows.TryGet(_bucket.Record(key), out var stored) ? Decode(key, stored) : new(default, new RecentReplies());
 
         StrongRecord Decode(Key key, ReadOnlyMemory<byte> bytes) =>
             StrongRecord.Decode(bytes, cells => cells.On(pages, new BucketKey(_bucket.Bucket.Name, key)));

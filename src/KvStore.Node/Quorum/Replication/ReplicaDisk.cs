@@ -194,12 +194,12 @@ internal sealed class ReplicaDisk(ReplicaContext context, PartitionId partition,
         return _lastTag;
     }
 
-    /// <summary>Writes pages in order with the stores. Returns the tag of their Committed or NoSpace.</summary>
-    public long Write(BucketKey name, PageBatch pages)
+    /// <summary>Writes pages, if any, in order with the stores. Returns the tag of their Committed or NoSpace.</summary>
+    public long Write(BucketKey name, PageBatch? pages)
     {
-        // The storage actor does not reply to an empty batch. Page 0 never exists, so deleting it is harmless.
-        var nothing = new StorageProtocol.DataWrite(DataKeys.Page(partition, name, 0), Value: null);
-        return Write([.. WritesOf(name, pages).DefaultIfEmpty(nothing)]);
+        // The storage actor does not reply to an empty batch. This page never exists, so deleting it is harmless.
+        var nothing = new StorageProtocol.DataWrite(DataKeys.Page(partition, name, long.MaxValue), Value: null);
+        return Write(pages is null ? [nothing] : [.. WritesOf(name, pages).DefaultIfEmpty(nothing)]);
     }
 
     /// <summary>
@@ -350,14 +350,14 @@ internal sealed class ReplicaDisk(ReplicaContext context, PartitionId partition,
 
     private IEnumerable<StorageProtocol.DataWrite> WritesOf(BucketKey name, PageBatch pages)
     {
-        if (pages.DeletesFrom is { } first)
-            yield return new(DataKeys.Page(partition, name, first), Value: null, DataKeys.Page(partition, name, long.MaxValue));
-        foreach (var (from, end) in pages.DeletedRanges)
-            yield return new(DataKeys.Page(partition, name, from), Value: null, DataKeys.Page(partition, name, end));
-        if (pages.BeginsStaging) yield return new(DataKeys.StagingMark(partition, name), ReadOnlyMemory<byte>.Empty);
+        foreach (var (under, from, end) in pages.DeletedRanges) yield return new(Page(under, from), Value: null, Page(under, end));
+        if (pages.BeginsStaging is { } staged)
+            yield return new(DataKeys.StagingMark(partition, name), staged == name.Key ? ReadOnlyMemory<byte>.Empty : staged.Memory);
         if (pages.EndsStaging) yield return new(DataKeys.StagingMark(partition, name), Value: null);
-        foreach (var (page, bytes) in pages.Pages)
-            yield return new(DataKeys.Page(partition, name, page), bytes is null ? default(ReadOnlyMemory<byte>?) : bytes);
+        foreach (var (under, page, bytes) in pages.Pages)
+            yield return new(Page(under, page), bytes is null ? default(ReadOnlyMemory<byte>?) : bytes);
+
+        byte[] Page(Key under, long page) => DataKeys.Page(partition, name with { Key = under }, page);
     }
 
     private static ReadOnlyMemory<byte> BytesOf(SiblingSet set)

@@ -66,7 +66,7 @@ internal sealed class ReplicaUpkeep(ReplicaContext context, ReplicaComponents pa
         if (!parts.Lifecycle.IsOpen) gate.Refuse(from, Refusal.NotReady);
         // A change may be replicated before it is stored, but a snapshot contains it only afterwards.
         else if (ask.Hash == 0 && Replica.IsStoring(ask.Key))
-            parts.Host.WritePages(ask.Key, new PageBatch(), _ => parts.Slot.Address.Tell(new ServeCells(ask), requester));
+            parts.Host.WritePages(ask.Key, pages: null, _ => parts.Slot.Address.Tell(new ServeCells(ask), requester));
         else ServeCellsTo(from, ask);
     }
 

@@ -131,7 +131,7 @@ internal sealed class UpkeepRequests(
     }
 
     /// <summary>Like <see cref="Write"/>, for pages of a large object. It calls back only if the replica is open.</summary>
-    public void WritePages(BucketKey key, PageBatch pages, Action<bool> done) =>
+    public void WritePages(BucketKey key, PageBatch? pages, Action<bool> done) =>
         _whenStored.Add(disk.Write(key, pages), isStored => owner.WhenOpen(() => done(isStored)));
 
     /// <summary>

@@ -70,7 +70,7 @@ internal sealed class KeyspaceEvents(PubSubHub hub, EventClasses configured) : I
     private IEnumerable<Publication> MessagesOf(BucketName bucket, KeyEvent keyEvent)
     {
         var classes = _classes;
-        if ((classes & keyEvent.Class) == 0 || bucket.IsReserved) yield break;
+        if ((classes & keyEvent.Class) == 0 || bucket.IsReserved || StagingKeys.Contains(keyEvent.Key.Span)) yield break;
         var database =
             Databases.NumberOf(bucket) is var number && (number > 0 || bucket == FirstBucket) ? $"{number}" : bucket.Value;
         // The key is copied, because it may be part of a large request.

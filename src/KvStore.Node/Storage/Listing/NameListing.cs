@@ -54,6 +54,7 @@ internal sealed class NameListing(StorageProtocol.ListNames request)
             last = ScanPosition.Of(token);
             var entry = NameEntry.Read(index.Value);
             if (entry.Kind == NameEntry.Liveness.Deleted || !Matches(name.Key)) continue;
+            if (StagingKeys.Contains(name.Key.Span)) continue;
 
             // The entry is left from before an empty database has changed its placement.
             if (token != request.Bucket.TokenOf(name.Key)) continue;
@@ -88,7 +89,7 @@ internal sealed class NameListing(StorageProtocol.ListNames request)
             if (pattern is not [(byte)'*'] && !GlobPattern.Matches(pattern, records.Key[ofBucket.Length..])) continue;
             if (!DataKeys.TryReadState(records.Key, out _, out var name)) return null;
             var token = bucket.TokenOf(name.Key);
-            if (!page.Wants(token)) continue;
+            if (!page.Wants(token) || StagingKeys.Contains(name.Key.Span)) continue;
             var state = records.Value;
             if (state.Length > _state.Length) _state = new byte[state.Length];
             state.CopyTo(_state);

@@ -89,5 +89,6 @@ internal sealed class StoredListing(
         _keys.Sort(static (a, b) => a.Key.CompareTo(b.Key));
     }
 
-    private bool Matches(ReadOnlySpan<byte> key) => _range.Pattern.IsNone || GlobPattern.Matches(_range.Pattern.Span, key);
+    private bool Matches(ReadOnlySpan<byte> key) =>
+        !StagingKeys.Contains(key) && (_range.Pattern.IsNone || GlobPattern.Matches(_range.Pattern.Span, key));
 }

@@ -57,7 +57,8 @@ internal static class LogGarbage
             var value = StrongRecord.Decode(row.Value, cells => cells.On(pages, name)).Value;
             if (!value.Exists) yield return $"a tombstone: {name}";
             else if (value.IsExpiredAt(time)) yield return $"an expired value: {name}";
-            if (value.Members is { } members && StoredObjects.TextOf(members.Cells) is null) yield return $"a lost page: {name}";
+            if (value.Members is { } members && StoredObjects.TextOf(members.Cells, name, pages) is null)
+                yield return $"a lost page: {name}";
         }
         var orphans = log.Scan(bucket.All).Count(row => BucketRows.WithinBucket(row.Key)[0] == PageArea && !pages.Has(row.Key));
         if (orphans > 0) yield return $"orphaned pages: {orphans} of {bucket.Bucket.Name}";

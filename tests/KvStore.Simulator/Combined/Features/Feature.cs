@@ -31,6 +31,7 @@ internal sealed record Feature(string Name, Func<Testbed, Workload> Create)
         .. Each("transactions", Policies, (testbed, policy) =>
             Atomic(testbed, new BankWorkload(ClientOf(testbed, policy), () => testbed.Mix.HasFallbacks))),
         .. Each("moves", Policies, (testbed, policy) => Atomic(testbed, new MoveWorkload(ClientOf(testbed, policy)))),
+        .. Each("renames", Policies, (testbed, policy) => Atomic(testbed, new RenameWorkload(ClientOf(testbed, policy)))),
         .. Each("queues", Policies, (testbed, policy) =>
             Workload.Of(new QueueClients(testbed.Redis, PolicyNames.Of(policy), testbed.Any(QueueKind.All)))),
         .. Each("pipelines", [BucketPolicy.Siblings, BucketPolicy.Strong], Pipelines),
