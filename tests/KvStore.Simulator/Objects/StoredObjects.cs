@@ -21,12 +21,15 @@ internal sealed class StoredObjects : IPageStore
     private readonly HashSet<string> _reached = [];
     private readonly Dictionary<BucketKey, (SiblingSet State, string? Cells)> _objects = [];
 
+    /// <summary>The partition of the object that is being read. The name of its pages does not tell it.</summary>
+    private readonly PartitionId _partition;
+
     private StoredObjects(KvNode node, Func<BucketName, bool> includes)
     {
         _node = node;
         foreach (var (key, value) in Records(node))
         {
-            if (DataKeys.TryReadState(key, out _, out var name) && includes(name.Bucket)
+            if (DataKeys.TryReadState(key, out _partition, out var name) && includes(name.Bucket)
                 && SiblingSetCodec.TryRead(value, out var state))
                 _objects[name] = (state, TextOf(state.Cells.On(this, name), name, this));
         }
@@ -89,7 +92,7 @@ internal sealed class StoredObjects : IPageStore
 
     public byte[]? Read(BucketKey key, long page)
     {
-        var name = DataKeys.Page(_node.Ring.PartitionOf(key), key, page);
+        var name = DataKeys.Page(_partition, key, page);
         _reached.Add(Convert.ToHexString(name));
         return _node.Disk.Store.Get(name);
     }
