@@ -8,4 +8,6 @@ internal struct CopySink : IValueSink
     public byte[]? Bytes;
 
     public void Accept(ReadOnlySpan<byte> value) => Bytes = value.ToArray();
+
+    public void Accept(ReadOnlySpan<byte> head, ReadOnlySpan<byte> rest) => Bytes = [.. head, .. rest];
 }

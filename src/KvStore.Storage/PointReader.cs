@@ -9,8 +9,8 @@ namespace KvStore.Storage;
 
 /// <summary>
 /// Finds the newest visible entry of a key. It searches the memtables and then level 0, newest first, then one table in each
-/// deeper level, and stops at the first source that has the key. Range tombstones found on the way hide older entries. Allocates
-/// nothing for keys of up to 256 bytes.
+/// deeper level, and stops at the first source that has a put or a delete of the key. Range tombstones found on the way hide
+/// older entries. Allocates nothing for keys of up to 256 bytes, unless they are patched.
 /// </summary>
 internal static class PointReader
 {
@@ -101,7 +101,7 @@ internal static class PointReader
     {
         if (query.Ranges && memtable.RangeCount > 0)
             query.CoverBy(memtable.RangeTombstones(), lookup);
-        return memtable.Get(lookup, query.Covered, ref sink);
+        return memtable.Get(lookup, query.Covered, ref sink, ref query.Patch);
     }
 
     private static LookupState GetFromTables<TSink>(
@@ -144,7 +144,7 @@ internal static class PointReader
         {
             if (query.Ranges && table.RangeTombstones > 0)
                 query.CoverBy(table.RangeSet ??= RangeTombstoneSet.Of(lease.Reader.RangeTombstones), lookup);
-            return lease.Reader.Get(lookup, query.Covered, ref sink, query.CachedOnly);
+            return lease.Reader.Get(lookup, query.Covered, ref sink, ref query.Patch, query.CachedOnly);
         }
     }
 
@@ -157,6 +157,9 @@ internal static class PointReader
 
         /// <summary>The newest range tombstone over the key so far: entries older than it are deleted.</summary>
         internal SequenceNumber Covered;
+
+        /// <summary>The newest patch of the key so far, which the first older put completes.</summary>
+        internal byte[]? Patch;
 
         internal void CoverBy(RangeTombstoneSet ranges, ReadOnlySpan<byte> lookup)
         {

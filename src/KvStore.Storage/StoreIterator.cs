@@ -26,6 +26,7 @@ public sealed class StoreIterator : IDisposable
     private byte[] _value = [];
     private int _valueLength;
     private bool _backward;
+    private bool _isPatched;
     private bool _disposed;
     private DeadRange? _dead;
 
@@ -55,7 +56,8 @@ public sealed class StoreIterator : IDisposable
     public ReadOnlySpan<byte> Key => Valid ? _key.AsSpan(0, _keyLength) : throw NotValid();
 
     /// <summary>The current value, valid until the iterator moves.</summary>
-    public ReadOnlySpan<byte> Value => !Valid ? throw NotValid() : _backward ? _value.AsSpan(0, _valueLength) : _entries.Value;
+    public ReadOnlySpan<byte> Value =>
+        !Valid ? throw NotValid() : _backward || _isPatched ? _value.AsSpan(0, _valueLength) : _entries.Value;
 
     /// <summary>Is told about the dead entries that the iterator has stepped over.</summary>
     internal DeadRangeReclaimer? Reclaimer { get; init; }
@@ -176,10 +178,13 @@ public sealed class StoreIterator : IDisposable
             if (!isShadowed && trailer >> 8 <= _snapshot.Value)
             {
                 RememberKey(userKey);
-                Valid = (ValueKind)(byte)trailer != ValueKind.Delete;
+                _isPatched = (ValueKind)(byte)trailer == ValueKind.Patch;
+                Valid = _isPatched ? TryMoveToBase(tombstone) : (ValueKind)(byte)trailer != ValueKind.Delete;
                 if (Valid)
                     return;
                 skipping = true;
+                if (_isPatched)
+                    continue;
             }
 
             // No compaction removes the entries that are newer than a snapshot.
@@ -191,19 +196,42 @@ public sealed class StoreIterator : IDisposable
         Valid = false;
     }
 
+    /// <summary>Moves from a patch to the next entry that is none. If that is its base, remembers the patched value.</summary>
+    private bool TryMoveToBase(SequenceNumber tombstone)
+    {
+        byte[] patch = _entries.Value.ToArray();
+        for (_entries.Next(); _entries.Valid; _entries.Next())
+        {
+            if (!InternalKey.UserKey(_entries.Key).SequenceEqual(_key.AsSpan(0, _keyLength)))
+                return false;
+            ValueKind kind = InternalKey.Kind(_entries.Key);
+            if (kind == ValueKind.Patch)
+                continue;
+            bool isBase = kind == ValueKind.Put && InternalKey.Sequence(_entries.Key) >= tombstone;
+            return isBase && TryRememberPatched(patch, _entries.Value);
+        }
+
+        return false;
+    }
+
     /// <summary>
     /// Moves back to the previous key that has a value, leaving the internal iterator before all of that key's entries.
     /// </summary>
     private void FindBackward()
     {
         bool found = false;
+        byte[]? patch = null;
         int steps = 0;
         for (; _entries.Valid; _entries.Prev())
         {
             ReadOnlySpan<byte> userKey = InternalKey.UserKey(_entries.Key);
-            bool another = !found || !userKey.SequenceEqual(_key.AsSpan(0, _keyLength));
-            if (found && another)
-                break;
+            if (found && !userKey.SequenceEqual(_key.AsSpan(0, _keyLength)))
+            {
+                found = Complete(ref patch);
+                if (found)
+                    break;
+            }
+
             if (_lower is not null && userKey.SequenceCompareTo(_lower) < 0)
                 break;
             ulong trailer = InternalKey.Trailer(_entries.Key);
@@ -211,12 +239,43 @@ public sealed class StoreIterator : IDisposable
                 continue;
             CountStep(userKey, ref steps);
             RememberKey(userKey);
+
+            // The entries of a key come oldest first, so a patch follows its base.
+            if ((ValueKind)(byte)trailer == ValueKind.Patch)
+            {
+                patch = found ? _entries.Value.ToArray() : null;
+                continue;
+            }
+
+            patch = null;
             found = !IsDeleted(userKey, trailer);
             if (found)
                 RememberValue(_entries.Value);
         }
 
-        Valid = found;
+        Valid = found && Complete(ref patch);
+    }
+
+    /// <summary>Applies the newest patch, if any, to the remembered value. Returns whether the key has a value.</summary>
+    private bool Complete(ref byte[]? patch)
+    {
+        bool hasValue = patch is null || TryRememberPatched(patch, _value.AsSpan(0, _valueLength));
+        patch = null;
+        return hasValue;
+    }
+
+    /// <summary>The base may be the remembered value.</summary>
+    private bool TryRememberPatched(byte[] patch, ReadOnlySpan<byte> value)
+    {
+        if (!ValuePatch.TryKeep(patch, value, out ReadOnlySpan<byte> kept))
+            return false;
+        ReadOnlySpan<byte> head = ValuePatch.HeadOf(patch);
+        _valueLength = head.Length + kept.Length;
+        if (_valueLength > _value.Length)
+            _value = new byte[_valueLength];
+        kept.CopyTo(_value.AsSpan(head.Length));
+        head.CopyTo(_value);
+        return true;
     }
 
     private void CountStep(ReadOnlySpan<byte> userKey, ref int steps)

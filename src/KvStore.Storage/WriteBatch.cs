@@ -36,11 +36,17 @@ public sealed class WriteBatch
 
     internal ReadOnlySpan<DeferredInsertion> Deferred => CollectionsMarshal.AsSpan(_deferred);
 
-    public WriteBatch Put(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value)
+    public WriteBatch Put(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value) => Store(ValueKind.Put, key, value);
+
+    /// <summary>
+    /// Gives a key the value that consists of <paramref name="head"/> and the last bytes of its latest <see cref="Put"/>, without
+    /// writing those again. If the key was deleted since, or that value is shorter, the key is absent. Reads slow down with the
+    /// number of a key's patches in the memtables, so put the whole value now and then.
+    /// </summary>
+    public WriteBatch Patch(ReadOnlySpan<byte> key, ReadOnlySpan<byte> head, int keptBytes)
     {
-        OnlyDeletes = false;
-        LongestValue = Math.Max(LongestValue, value.Length);
-        return Add(ValueKind.Put, key, value);
+        ArgumentOutOfRangeException.ThrowIfNegative(keptBytes);
+        return Store(ValueKind.Patch, key, ValuePatch.Encode(head, keptBytes));
     }
 
     public WriteBatch Delete(ReadOnlySpan<byte> key) => Add(ValueKind.Delete, key, default);
@@ -64,6 +70,14 @@ public sealed class WriteBatch
         LongestKey = LongestValue = 0;
         OnlyDeletes = true;
         _deferred?.Clear();
+    }
+
+    /// <summary>Adds a put, or a patch in its encoded form.</summary>
+    internal WriteBatch Store(ValueKind kind, ReadOnlySpan<byte> key, ReadOnlySpan<byte> value)
+    {
+        OnlyDeletes = false;
+        LongestValue = Math.Max(LongestValue, value.Length);
+        return Add(kind, key, value);
     }
 
     /// <summary>Removes the operations that were added since it had this size. REQUIRES: none of them is deferred.</summary>

@@ -73,7 +73,7 @@ internal sealed class StrongDump(string directory, TextWriter output)
         {
             var (key, value) = (bucket.ReadOrdered(row.Key).Key, StrongRecord.Decode(row.Value).Value);
             registers.Remove(new BucketKey(bucket.Bucket.Name, key));
-            Line(new(Keys: 1), bucket.Bucket.Name, $"{key}", $"{value.Version}", ValueOf(value));
+            Line(new(Keys: 1), bucket.Bucket.Name, $"{key}", $"{value.Version}", ValueOf(value.WithString(rows, bucket, key)));
         }
     }
 

@@ -46,7 +46,7 @@ internal sealed class DiskScan(DiskState first, RingReader ringIn)
         while (LogEntries.TryTake(ref rest, out var kind, out var key, out var value))
         {
             if (kind == ValueKind.RangeDelete) DeleteRange(key, value);
-            else Write(key, kind == ValueKind.Put ? value : []);
+            else if (kind != ValueKind.Patch) Write(key, kind == ValueKind.Put ? value : []);
         }
     }
 

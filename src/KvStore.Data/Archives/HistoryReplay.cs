@@ -92,8 +92,8 @@ internal sealed class HistoryReplay(BackupFolder folder, NodeHistory node, long 
             if (!LogEntries.TryTake(ref operations, out var kind, out var key, out var value)) throw LogEntries.Malformed();
             if (kind == ValueKind.RangeDelete) batch.DeleteRange(key, value);
             else if (Omits?.Invoke(key) == true) continue;
-            else if (kind == ValueKind.Put) batch.Put(key, value);
-            else batch.Delete(key);
+            else if (kind == ValueKind.Delete) batch.Delete(key);
+            else batch.Store(kind, key, value);
         }
     }
 }

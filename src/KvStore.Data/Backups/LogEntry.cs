@@ -36,7 +36,7 @@ internal readonly record struct LogEntry(ulong First, ulong Count, ReadOnlyMemor
         for (var rest = Operations.Span; !rest.IsEmpty;)
         {
             if (!OperationCodec.TryRead(ref rest, out var kind, out var key, out var value)) throw LogEntries.Malformed();
-            if (kind == ValueKind.Put) batch.Put(key, value);
+            if (kind is ValueKind.Put or ValueKind.Patch) batch.Store(kind, key, value);
             else if (kind == ValueKind.Delete) batch.Delete(key);
             else if (key.SequenceCompareTo(value) < 0) batch.DeleteRange(key, value);
             else throw LogEntries.Malformed();

@@ -31,7 +31,7 @@ internal static class Operations
     {
         kind = default;
         key = value = default;
-        if (source.IsEmpty || source[0] > (byte)ValueKind.RangeDelete)
+        if (source.IsEmpty || (ValueKind)source[0] is not (<= ValueKind.RangeDelete or ValueKind.Patch))
             return false;
         kind = (ValueKind)source[0];
         ReadOnlySpan<byte> rest = source[1..];

@@ -10,7 +10,7 @@ namespace KvStore.Storage.CommitLog;
 /// </summary>
 internal static class SkipRecord
 {
-    /// <summary>Follows the numbers of <see cref="ValueKind"/>.</summary>
+    /// <summary>No <see cref="ValueKind"/> has this number.</summary>
     private const byte Tag = 3;
     private const int Size = 1 + sizeof(ulong);
 

@@ -5,7 +5,7 @@ namespace KvStore.Storage.Compactions;
 
 /// <summary>
 /// Decides which entries of a sorted stream to keep. An entry is dropped when no read can see it, in any of these cases:
-/// 1. Every snapshot that would see it sees a newer entry of the same key.
+/// 1. Every snapshot that would see it sees a newer entry of the same key, unless it is the base of that patch.
 /// 2. Every snapshot that would see it sees a newer range tombstone that covers it.
 /// 3. It is a tombstone that every snapshot sees, and no deeper table holds the key.
 /// </summary>
@@ -17,6 +17,7 @@ internal sealed class EntryFilter
     private byte[] _userKey = new byte[64];
     private int _length = -1;
     private SequenceNumber _stripe;
+    private bool _needsBase;
 
     /// <param name="snapshots">The snapshots' sequence numbers, ascending. The last is the newest visible number.</param>
     /// <param name="ranges">All range tombstones of the stream.</param>
@@ -33,19 +34,21 @@ internal sealed class EntryFilter
         ReadOnlySpan<byte> userKey = InternalKey.UserKey(internalKey);
         SequenceNumber sequence = InternalKey.Sequence(internalKey);
         SequenceNumber stripe = StripeOf(sequence);
+        ValueKind kind = InternalKey.Kind(internalKey);
         if (_length == userKey.Length && userKey.SequenceEqual(_userKey.AsSpan(0, _length)))
         {
-            if (stripe == _stripe)
+            bool isBase = _needsBase && kind != ValueKind.Patch;
+            if (stripe == _stripe && !isBase)
                 return false;
         }
         else
             Remember(userKey);
 
         _stripe = stripe;
+        _needsBase = kind == ValueKind.Patch;
         if (!_ranges.IsEmpty && _ranges.Covering(userKey, stripe) > sequence)
             return false;
-        return InternalKey.Kind(internalKey) != ValueKind.Delete || _deeper is null || sequence > _snapshots[0]
-            || _deeper.MayHold(userKey);
+        return kind != ValueKind.Delete || _deeper is null || sequence > _snapshots[0] || _deeper.MayHold(userKey);
     }
 
     /// <summary>The range tombstones that must be kept, cut into disjoint pieces, in order.</summary>

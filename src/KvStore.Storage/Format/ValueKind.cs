@@ -12,6 +12,9 @@ public enum ValueKind : byte
     /// <summary>A range tombstone: the key is the first key deleted, the value the first key no longer deleted.</summary>
     RangeDelete = 2,
 
+    /// <summary>The value is a <see cref="ValuePatch"/>. The commit log uses the number 3 for a skip record.</summary>
+    Patch = 4,
+
     /// <summary>Never stored. In a lookup key it sorts before every stored kind of the same sequence number.</summary>
     Lookup = 0xFF,
 }

@@ -65,6 +65,7 @@ internal sealed class InspectionReport(TextWriter output)
     public static string KindName(ValueKind kind) => kind switch
     {
         ValueKind.Put => "put",
+        ValueKind.Patch => "patch",
         ValueKind.Delete => "delete",
         ValueKind.RangeDelete => "range-delete",
         _ => $"kind {(byte)kind}",

@@ -8,6 +8,8 @@ internal struct ArraySink : IValueSink
     internal byte[]? Value;
 
     public void Accept(ReadOnlySpan<byte> value) => Value = value.ToArray();
+
+    public void Accept(ReadOnlySpan<byte> head, ReadOnlySpan<byte> rest) => Value = [.. head, .. rest];
 }
 
 /// <summary>Copies as much of the value as fits, and records its full length.</summary>
@@ -18,8 +20,15 @@ internal ref struct SpanSink(Span<byte> destination) : IValueSink
 
     public void Accept(ReadOnlySpan<byte> value)
     {
-        Length = value.Length;
-        value[..Math.Min(value.Length, _destination.Length)].CopyTo(_destination);
+        Span<byte> free = _destination[Math.Min(Length, _destination.Length)..];
+        value[..Math.Min(value.Length, free.Length)].CopyTo(free);
+        Length += value.Length;
+    }
+
+    public void Accept(ReadOnlySpan<byte> head, ReadOnlySpan<byte> rest)
+    {
+        Accept(head);
+        Accept(rest);
     }
 }
 
@@ -27,12 +36,22 @@ internal ref struct SpanSink(Span<byte> destination) : IValueSink
 internal readonly struct WriterSink(IBufferWriter<byte> writer) : IValueSink
 {
     public void Accept(ReadOnlySpan<byte> value) => writer.Write(value);
+
+    public void Accept(ReadOnlySpan<byte> head, ReadOnlySpan<byte> rest)
+    {
+        writer.Write(head);
+        writer.Write(rest);
+    }
 }
 
 /// <summary>Discards the value, for existence checks.</summary>
 internal readonly struct NoSink : IValueSink
 {
     public void Accept(ReadOnlySpan<byte> value)
+    {
+    }
+
+    public void Accept(ReadOnlySpan<byte> head, ReadOnlySpan<byte> rest)
     {
     }
 }

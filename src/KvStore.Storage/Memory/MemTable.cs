@@ -119,17 +119,27 @@ internal sealed unsafe class MemTable
 
     /// <param name="lookupKey">An internal key of kind <see cref="ValueKind.Lookup"/>.</param>
     /// <param name="coveredBelow">Entries older than this are covered by a newer range tombstone.</param>
-    internal LookupState Get<TSink>(scoped ReadOnlySpan<byte> lookupKey, SequenceNumber coveredBelow, ref TSink sink)
+    /// <param name="sink">Receives the value, if there is one.</param>
+    /// <param name="patch">The newest patch of the key that the read has found. Its base may be in an older source.</param>
+    internal LookupState Get<TSink>(
+        scoped ReadOnlySpan<byte> lookupKey, SequenceNumber coveredBelow, ref TSink sink, scoped ref byte[]? patch)
         where TSink : struct, IValueSink, allows ref struct
     {
         ReadOnlySpan<byte> userKey = InternalKey.UserKey(lookupKey);
         SkipList.Node* node = NewestOf(userKey, InternalKey.Trailer(lookupKey));
+        while (node != null && (ValueKind)(byte)node->Trailer == ValueKind.Patch)
+        {
+            patch ??= SkipList.Node.Value(node).ToArray();
+            node = SkipList.NextOf(node);
+            if (node != null && !SkipList.Node.Key(node).SequenceEqual(userKey))
+                node = null;
+        }
+
         if (node == null)
             return LookupState.Absent;
         if ((ValueKind)(byte)node->Trailer == ValueKind.Delete || node->Trailer >> 8 < coveredBelow.Value)
             return LookupState.Deleted;
-        sink.Accept(SkipList.Node.Value(node));
-        return LookupState.Found;
+        return ValuePatch.Deliver(patch, SkipList.Node.Value(node), ref sink);
     }
 
     /// <summary>Prefetches the newest entries of the keys with these hashes, so that their cache misses overlap.</summary>

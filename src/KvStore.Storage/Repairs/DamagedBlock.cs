@@ -14,6 +14,10 @@ internal sealed record DamagedBlock(long Offset, byte[] After, byte[] Through)
     /// <summary>The highest user key that it may hold.</summary>
     internal byte[] Last { get; } = InternalKey.UserKey(Through).ToArray();
 
+    /// <summary>Whether it may hold further entries of the previous block's last key.</summary>
+    internal bool MayContinue(ReadOnlySpan<byte> key) =>
+        key.SequenceEqual(First) && InternalKey.Sequence(After) != SequenceNumber.Max;
+
     /// <summary>Whether the table's newest entry of a key, if it has one, is in this block.</summary>
     internal bool Spans(ReadOnlySpan<byte> key)
     {

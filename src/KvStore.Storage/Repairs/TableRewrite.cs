@@ -16,6 +16,9 @@ internal sealed class TableRewrite(StoreContext context, ReadView view, int leve
     private readonly ReadView _newer = new(view.Active, view.Immutables, NewerThan(view.Tables, table), static _ => { });
     private byte[] _lastKey = [];
 
+    /// <summary>The patches of the last key that was copied, until it is known whether their base is lost.</summary>
+    private readonly List<(byte[] Key, byte[] Value)> _patches = [];
+
     /// <exception cref="StorageException">Another block is unreadable too, here or in another table.</exception>
     internal ManifestEdit Run(TableCatalog catalog, IReadOnlyList<DamagedBlock> droppable)
     {
@@ -31,7 +34,7 @@ internal sealed class TableRewrite(StoreContext context, ReadView view, int leve
                 foreach ((byte[] key, byte[] value) in entries)
                 {
                     if (!InternalKey.UserKey(key).SequenceEqual(lostKey))
-                        writing.Add(key, value);
+                        Copy(key, value, writing);
                 }
 
                 continue;
@@ -39,11 +42,13 @@ internal sealed class TableRewrite(StoreContext context, ReadView view, int leve
 
             DamagedBlock block = byOffset.GetValueOrDefault(location.Offset)
                 ?? throw reader.File.Damaged(location.Offset, "a further block is unreadable");
+            WritePatches(writing, block);
             HideOlderEntries(block, writing);
             if (block.Spans(block.Last))
                 lostKey = block.Last;
         }
 
+        WritePatches(writing, next: null);
         var edit = new ManifestEdit();
         edit.Removed.Add((level, table.Number));
         edit.Added.AddRange(writing.Finish().Select(written => (level, written)));
@@ -56,6 +61,33 @@ internal sealed class TableRewrite(StoreContext context, ReadView view, int leve
         edit.Removed.AddRange(tables.Levels.SelectMany((run, depth) => run.Select(other => (depth, other.Number)))
             .SkipWhile(other => other.Number != table.Number));
         return tables.With(edit);
+    }
+
+    private void Copy(byte[] key, byte[] value, TableWriting writing)
+    {
+        bool isPatch = InternalKey.Kind(key) == ValueKind.Patch;
+        bool continues = _patches is [var first, ..] && InternalKey.UserKey(first.Key).SequenceEqual(InternalKey.UserKey(key));
+        if (!isPatch || !continues)
+            WritePatches(writing, next: null);
+        if (isPatch)
+            _patches.Add((key, value));
+        else
+            writing.Add(key, value);
+    }
+
+    /// <summary>If their base may be in the dropped block that follows, the patches would apply to an older value.</summary>
+    private void WritePatches(TableWriting writing, DamagedBlock? next)
+    {
+        foreach ((byte[] key, byte[] value) in _patches)
+        {
+            ReadOnlySpan<byte> userKey = InternalKey.UserKey(key);
+            if (next?.MayContinue(userKey) == true)
+                writing.Add(InternalKey.ToArray(userKey, InternalKey.Sequence(key), ValueKind.Delete), []);
+            else
+                writing.Add(key, value);
+        }
+
+        _patches.Clear();
     }
 
     private void HideOlderEntries(DamagedBlock block, TableWriting writing)

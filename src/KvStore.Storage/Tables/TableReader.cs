@@ -76,6 +76,19 @@ public sealed unsafe class TableReader : IDisposable
         scoped ReadOnlySpan<byte> lookupKey, SequenceNumber coveredBelow, ref TSink sink, bool cachedOnly = false)
         where TSink : struct, IValueSink, allows ref struct
     {
+        byte[]? patch = null;
+        return Get(lookupKey, coveredBelow, ref sink, ref patch, cachedOnly);
+    }
+
+    /// <summary>
+    /// The same for a read of several sources. The patch is the newest that it has found, whose base may be in an older source.
+    /// </summary>
+    internal LookupState Get<TSink>(
+        scoped ReadOnlySpan<byte> lookupKey, SequenceNumber coveredBelow, ref TSink sink, scoped ref byte[]? patch,
+        bool cachedOnly)
+        where TSink : struct, IValueSink, allows ref struct
+    {
+        SequenceNumber patchedAt;
         fixed (byte* key = lookupKey)
         {
             int length = lookupKey.Length - InternalKey.TrailerSize;
@@ -106,16 +119,24 @@ public sealed unsafe class TableReader : IDisposable
                 if (match != BlockMatch.SameKey)
                     return match != BlockMatch.Damaged ? LookupState.Absent : throw Misfit(location);
                 ulong found = entry.Trailer;
-                if (found >> 8 < coveredBelow.Value || (ValueKind)(byte)found != ValueKind.Put)
+                var kind = (ValueKind)(byte)found;
+                if (found >> 8 < coveredBelow.Value || kind is not (ValueKind.Put or ValueKind.Patch))
                     return LookupState.Deleted;
-                sink.Accept(new ReadOnlySpan<byte>(entry.Value, entry.ValueLength));
-                return LookupState.Found;
+                var value = new ReadOnlySpan<byte>(entry.Value, entry.ValueLength);
+                if (kind == ValueKind.Put)
+                    return ValuePatch.Deliver(patch, value, ref sink);
+                patch ??= value.ToArray();
+                patchedAt = new SequenceNumber(found >> 8);
             }
             finally
             {
                 pin.Release();
             }
         }
+
+        // A table has at most one patch of a key for each snapshot, so this recurses only a few times.
+        byte[] older = InternalKey.ToArray(InternalKey.UserKey(lookupKey), patchedAt, ValueKind.Put);
+        return Get(older, coveredBelow, ref sink, ref patch, cachedOnly);
     }
 
     /// <summary>False when the Bloom filter rules the key out. Range tombstones are not considered.</summary>

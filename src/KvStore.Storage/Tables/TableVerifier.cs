@@ -71,7 +71,7 @@ internal sealed unsafe class TableVerifier(TableFile file, TableReader table)
             throw file.Damaged(location.Offset, "the filter rules out a key that the block holds");
         if (!IsFoundAsPoint(block, key))
             throw file.Damaged(location.Offset, "the block's index of points does not lead to a key that the block holds");
-        if (InternalKey.Kind(key) is not (ValueKind.Put or ValueKind.Delete))
+        if (InternalKey.Kind(key) is not (ValueKind.Put or ValueKind.Delete or ValueKind.Patch))
             throw file.Damaged(location.Offset, $"an entry has kind {(byte)InternalKey.Kind(key)}, which a table does not hold");
 
         _statistics.Add(key.Length - InternalKey.TrailerSize, InternalKey.Trailer(key), _cursor.Value.Length);

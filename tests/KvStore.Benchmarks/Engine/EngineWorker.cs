@@ -106,6 +106,8 @@ internal sealed class ReadWorker(WorkerSetting setting, long keys, bool missing)
         public bool IsRight { get; private set; }
 
         public void Accept(ReadOnlySpan<byte> value) => IsRight = value.SequenceEqual(keys.Value(number));
+
+        public void Accept(ReadOnlySpan<byte> head, ReadOnlySpan<byte> rest) => Accept([.. head, .. rest]);
     }
 }
 

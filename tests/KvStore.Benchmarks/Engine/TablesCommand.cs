@@ -142,5 +142,7 @@ internal static class TablesCommand
             if (value.SequenceEqual(keys.Value(Number)))
                 Right++;
         }
+
+        public void Accept(ReadOnlySpan<byte> head, ReadOnlySpan<byte> rest) => Accept([.. head, .. rest]);
     }
 }

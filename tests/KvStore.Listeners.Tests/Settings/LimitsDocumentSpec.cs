@@ -207,7 +207,7 @@ public sealed class LimitsDocumentSpec
             ("field name, field value, member or element", AsValue, Error),
             ($"reply, counting {OfCommands("ReplyCollector", "ItemSize")} extra bytes per item",
                 Bytes(CommandLimits.MaxAtomicBytes), Error),
-            ($"data sorted, copied, renamed, dumped, restored or stored by one command, counting {Cell.Overhead} extra bytes "
+            ($"data sorted, copied, dumped, restored or stored by one command, counting {Cell.Overhead} extra bytes "
                 + "per member (32 in a list)",
                 Bytes(CommandLimits.MaxAtomicBytes), Error),
             ("data that one command reads from an object", Bytes(BatchLimits.MaxRead), Error),

@@ -140,6 +140,7 @@ internal sealed class Testbed
                 {
                     SmallObjectBytes = 128, FetchStepBytes = 1024, IndexedFromKeys = 3, IngestedFromKeys = 4,
                     ExchangeStepBytes = 512, RandomReadBytes = 0, MinChangesPerCheckpoint = 1, ImageFromBytes = 1,
+                    PatchedFromBytes = 1,
                 },
             LogOptions = DrawLogOptions(random),
             OnProcessStarted = process => SimulatedSockets.Install(world, process),
@@ -151,7 +152,7 @@ internal sealed class Testbed
     {
         var options = random.Chance(0.5)
             ? new LogOptions()
-            : new LogOptions { SmallObjectBytes = 128, MaxRetainedBytes = 2000, PageBytes = 1000 };
+            : new LogOptions { SmallObjectBytes = 128, LargeStringBytes = 2, MaxRetainedBytes = 2000, PageBytes = 1000 };
         return random.Chance(0.8) ? options with { MinImageBytes = 0 } : options;
     }
 

@@ -156,6 +156,10 @@ public sealed class RepairSpec : IDisposable
         {
             byte[] key = [(byte)random.Next(Keys)];
             (i % 3 == 0 ? _store.Delete(key) : _store.Put(key, BitConverter.GetBytes(random.NextInt64()))).ThrowIfRefused();
+
+            // A patch whose base is lost must not apply to an older value.
+            byte[] patched = i % 2 == 0 ? key : [(byte)random.Next(Keys)];
+            _store.Write(new WriteBatch().Patch(patched, [(byte)i], keptBytes: 2)).ThrowIfRefused();
         }
     }
 

@@ -82,5 +82,7 @@ public class PointIndexProperties
         internal ulong Value;
 
         public void Accept(ReadOnlySpan<byte> value) => Value = BitConverter.ToUInt64(value);
+
+        public void Accept(ReadOnlySpan<byte> head, ReadOnlySpan<byte> rest) => Accept([.. head, .. rest]);
     }
 }

@@ -161,8 +161,9 @@ public sealed class ModelRun : IDisposable
         {
             byte[] key = AnyKey(), value = AnyValue();
             (byte[] begin, byte[] end) = AnyRange();
-            switch (_random.Next(10))
+            switch (_random.Next(14))
             {
+                case >= 10: batch.Patch(key, value, StoreModel.KeptBytes); operations.Add((ValueKind.Patch, key, value)); break;
                 case < 6: batch.Put(key, value); operations.Add((ValueKind.Put, key, value)); break;
                 case < 9: batch.Delete(key); operations.Add((ValueKind.Delete, key, [])); break;
                 default: batch.DeleteRange(begin, end); operations.Add((ValueKind.RangeDelete, begin, end)); break;

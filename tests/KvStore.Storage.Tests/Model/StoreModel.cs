@@ -7,6 +7,9 @@ namespace KvStore.Storage.Tests.Model;
 /// </summary>
 public sealed class StoreModel
 {
+    /// <summary>All patches keep the same number of bytes, so those of the latest put are also those of the value.</summary>
+    public const int KeptBytes = 8;
+
     private readonly SortedDictionary<byte[], byte[]> _entries = new(ByteOrder.Instance);
     private readonly List<(SequenceNumber Last, List<(byte[] Key, byte[]? Former)> Undo)> _writes = [];
 
@@ -23,7 +26,9 @@ public sealed class StoreModel
         var undo = new List<(byte[], byte[]?)>();
         foreach ((ValueKind kind, byte[] key, byte[] value) in operations)
         {
-            if (kind != ValueKind.RangeDelete)
+            if (kind == ValueKind.Patch)
+                Set(key, Get(key) is { Length: >= KeptBytes } former ? [.. value, .. former[^KeptBytes..]] : null, undo);
+            else if (kind != ValueKind.RangeDelete)
                 Set(key, kind == ValueKind.Put ? value : null, undo);
             else
             {

@@ -137,6 +137,8 @@ internal struct ArraySink : IValueSink
     public byte[]? Value;
 
     public void Accept(ReadOnlySpan<byte> value) => Value = value.ToArray();
+
+    public void Accept(ReadOnlySpan<byte> head, ReadOnlySpan<byte> rest) => Accept([.. head, .. rest]);
 }
 
 internal static class Walking

@@ -47,5 +47,7 @@ public sealed class TableReaderSpec
         public int Length;
 
         public void Accept(ReadOnlySpan<byte> value) => Length = value.Length;
+
+        public void Accept(ReadOnlySpan<byte> head, ReadOnlySpan<byte> rest) => Accept([.. head, .. rest]);
     }
 }

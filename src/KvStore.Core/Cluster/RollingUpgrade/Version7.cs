@@ -37,6 +37,11 @@ internal static class Version7
     /// <summary>Whether a change of a collection can remove a range, and its pages can record the sizes of subtrees.</summary>
     public static bool RemovesRanges(int level) => IsReached(level);
 
+    /// <summary>
+    /// Whether a large string is stored so that a new expiry does not write it again. Images and backups carry that form.
+    /// </summary>
+    public static bool PatchesRecords(int level) => IsReached(level);
+
     /// <summary>Whether a large collection keeps its pages when it is renamed.</summary>
     public static bool RenamesInPlace(int level) => IsReached(level);
 

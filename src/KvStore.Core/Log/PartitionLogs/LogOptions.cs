@@ -73,6 +73,9 @@ internal sealed record LogOptions
     /// <summary>The largest object that is stored in its key's record instead of in pages.</summary>
     public int SmallObjectBytes { get; init; } = 1 << 10;
 
+    /// <summary>The size from which a string has a row of its own, which a new expiry leaves alone. At least 1.</summary>
+    public int LargeStringBytes { get; init; } = 16 << 10;
+
     /// <summary>The requests and the work that Core does not define; null for none.</summary>
     public ILogExtension? Extension { get; init; }
 

@@ -114,6 +114,9 @@ internal sealed class BucketRows
 
     public byte[] Page(Key key, long page) => Scoped(PageArea, key, RowKeys.BigEndian((ulong)page));
 
+    /// <summary>The row of a large string. It follows all page numbers, so no deletion of pages reaches it.</summary>
+    public byte[] LargeString(Key key) => Page(key, -1);
+
     /// <summary>A sorted row of a partition key.</summary>
     public byte[] Sorted(Key partitionKey, ReadOnlySpan<byte> sortKey) => Scoped(SortedArea, partitionKey, sortKey);
 

@@ -31,6 +31,9 @@ internal abstract class StrongFunction(BucketName bucket, IReadOnlyList<Key> nam
 
     public virtual ReservationRole Role => ReservationRole.Waits;
 
+    /// <summary>Whether it only reads, and needs no more of a string than its length.</summary>
+    protected virtual bool IgnoresValues => false;
+
     /// <summary>Whether an earlier attempt may be recorded at its first key.</summary>
     protected virtual bool IsRecorded => !IsRead;
 
@@ -83,6 +86,7 @@ internal abstract class StrongFunction(BucketName bucket, IReadOnlyList<Key> nam
                 if (batch.Ring.PartitionOf(new BucketKey(bucket, wanted[i])) != batch.Partition)
                     return LogResult.NotDone(CommandFailure.StaleRing);
                 keys[i] = stored[wanted[i]];
+                if (!IgnoresValues) keys[i].ReadString(batch);
                 if (batch.BytesRead - readBefore > BatchLimits.MaxRead) return LogResult.NotDone(CommandFailure.OverBudget);
             }
 

@@ -3,6 +3,7 @@ using KvStore.Core.Counting;
 using KvStore.Core.Identity;
 using KvStore.Core.Objects;
 using KvStore.Core.PartitionLogs;
+using KvStore.Core.RollingUpgrade;
 using KvStore.Core.Rows;
 
 namespace KvStore.Core.Strong;
@@ -16,9 +17,10 @@ internal sealed class StrongKey
     private readonly BucketRows _bucket;
     private readonly RowPages _pages;
     private readonly byte[] _row;
-    private readonly StrongValue _stored;
     private readonly long _storedDueAt;
     private readonly ReadOnlyMemory<byte> _record;
+    private readonly bool _hasStringRow;
+    private StrongValue _stored;
     private RecentReplies? _replies;
     private bool _arePagesTaken;
 
@@ -35,11 +37,13 @@ internal sealed class StrongKey
             var record = StrongRecord.Decode(bytes, cells => cells.On(_pages, new BucketKey(_bucket.Bucket.Name, Name)));
             (_stored, _storedDueAt, _replies) = (record.Value, record.DueAt, record.Replies);
         }
+        _hasStringRow = _stored.OmittedBytes > 0;
         Value = _stored;
     }
 
     public Key Name { get; }
 
+    /// <summary>It omits a large string until <see cref="ReadString"/> is called.</summary>
     public StrongValue Value { get; private set; }
 
     /// <summary>Those of a string are decoded on first use, because a read does not need them.</summary>
@@ -61,6 +65,13 @@ internal sealed class StrongKey
     public Key? PagesTakenFrom =>
         Value.Members is { } members && members.TakesPagesTo(LargeCells) ? members.Origin!.Pages!.Key : default(Key?);
 
+    public void ReadString(BatchContext batch)
+    {
+        if (Value.OmittedBytes == 0) return;
+        batch.BytesRead += Value.OmittedBytes;
+        Value = _stored = _stored.WithString(batch.Rows, _bucket, Name);
+    }
+
     /// <summary>Returns the number of bytes that a new value of this key adds to the batch.</summary>
     public long BytesToWrite(in StrongValue value) =>
         Name.Length + (value.Members is { } members ? members.BytesToWriteOn(LargeCells ?? CellMap.None) : value.Bytes.Length);
@@ -68,7 +79,7 @@ internal sealed class StrongKey
     /// <summary>Estimates the size of all rows that a new value rewrites, with its whole pages. It may read pages.</summary>
     public long BytesToLog(in StrongValue value, LogOptions options)
     {
-        var bytes = (3L * _row.Length) + _record.Length - _stored.Bytes.Length + value.Bytes.Length;
+        var bytes = (3L * _row.Length) + _record.Length - (_hasStringRow ? 0 : _stored.Bytes.Length) + value.Bytes.Length;
         if (value.Members is null && LargeCells is null) return bytes;
         var cells = ToStoredForm(value.Members, options, out var pages);
         foreach (var (name, _, page) in pages.Pages) bytes += _row.Length - Name.Length + name.Length + (page?.Length ?? 0);
@@ -109,7 +120,7 @@ internal sealed class StrongKey
         // A tombstone stays for the whole window, even if its change is recorded with another key of the command.
         if (!value.Exists) Replies.ChangedAt = Math.Max(Replies.ChangedAt, batch.Time.RecordTime);
         Replies.Trim(rows);
-        var record = new StrongRecord(value, Replies);
+        var record = new StrongRecord(WriteString(batch, value), Replies);
         if (HasRecord) rows.Put(_row, record.Encode());
         else rows.Delete(_row);
 
@@ -121,6 +132,24 @@ internal sealed class StrongKey
             batch.SweepBy(dueAt);
         }
         return after.Plus(before.Negated());
+    }
+
+    /// <summary>Gives a large string its own row, unless it is there already. Returns the value for the record.</summary>
+    private StrongValue WriteString(BatchContext batch, in StrongValue value)
+    {
+        if (value.OmittedBytes > 0) return value;
+        var isLarge = value.Exists && value.Bytes.Length >= batch.Options.LargeStringBytes
+            && Version7.PatchesRecords(batch.Ring.Level);
+        if (!isLarge)
+        {
+            if (_hasStringRow) batch.Rows.Delete(_bucket.LargeString(Name));
+            return value;
+        }
+
+        // This compares the location of the bytes, so it holds only if no command has replaced them.
+        var isKept = _hasStringRow && value.Bytes.Equals(_stored.Bytes);
+        if (!isKept) batch.Rows.Put(_bucket.LargeString(Name), value.Bytes);
+        return value with { Bytes = default, OmittedBytes = value.Bytes.Length };
     }
 
     private bool HasOwnPages(Members members) => members.Origin is { } origin && origin == LargeCells;

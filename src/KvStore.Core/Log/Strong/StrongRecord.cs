@@ -20,15 +20,28 @@ internal readonly record struct StrongValue(ulong Version, bool Exists, ReadOnly
     /// <summary>The mark of a <see cref="Calls.RestoredPart"/>, or a <see cref="StrongCollectionId"/>.</summary>
     public RequestId RestoreMark { get; init; }
 
+    /// <summary>The length of a string that is in a row of its own, while <see cref="Bytes"/> is empty.</summary>
+    public int OmittedBytes { get; init; }
+
     public ObjectType Type => Members?.Type ?? ObjectType.Bytes;
 
     /// <summary>The size of the string or of all members.</summary>
-    public long Size => Members?.Bytes ?? Bytes.Length;
+    public long Size => Members?.Bytes ?? (Bytes.Length + OmittedBytes);
 
     /// <summary>The expiry, or that of a hash's last field if it is earlier; 0 for never.</summary>
     public long EndsAt => ExpiryTimes.Earlier(ExpiresAt, Members?.EndsAt ?? 0);
 
     public bool IsExpiredAt(long time) => EndsAt is not 0 and var end && end <= time;
+
+    /// <summary>Returns the value with the string that its record has omitted, if any.</summary>
+    /// <exception cref="RowsUnavailableException">The string's row is missing, or has another length.</exception>
+    public StrongValue WithString(IRowReader rows, BucketRows bucket, Key key)
+    {
+        if (OmittedBytes == 0) return this;
+        return rows.TryGet(bucket.LargeString(key), out var bytes) && bytes.Length == OmittedBytes
+            ? this with { Bytes = bytes, OmittedBytes = 0 }
+            : throw new RowsUnavailableException(RowsProblem.Damaged);
+    }
 }
 
 /// <summary>
@@ -46,6 +59,9 @@ internal readonly record struct StrongRecord(StrongValue Value, RecentReplies Re
 
         /// <summary>A large stream, or a large hash in which a field has an expiry.</summary>
         ExtendedObject = 4,
+
+        /// <summary>A string of which the record has only the length.</summary>
+        LargeString = 5,
     }
 
     /// <summary>The time at which the sweep expires the value or removes the tombstone; 0 for never.</summary>
@@ -71,11 +87,20 @@ internal readonly record struct StrongRecord(StrongValue Value, RecentReplies Re
         return reader.IsValid ? value : null;
     }
 
+    /// <summary>Returns the length of the large string if a row is such a record. Any other row gives any number.</summary>
+    public static int OmittedBytesIn(ReadOnlyMemory<byte> row)
+    {
+        if (row.Span is not [(byte)Form.LargeString, ..]) return 0;
+        var reader = new FieldReader(row);
+        return ReadValue(ref reader, open: null).OmittedBytes;
+    }
+
     private static StrongValue ReadValue(ref FieldReader reader, Func<CellMap, CellMap>? open)
     {
-        var form = (Form)reader.Count((int)Form.ExtendedObject);
+        var form = (Form)reader.Count((int)Form.LargeString);
         var value = new StrongValue(reader.Number(), form != Form.Tombstone, ExpiresAt: reader.Time());
         if (form == Form.String) value = value with { Bytes = reader.Bytes() };
+        else if (form == Form.LargeString) value = value with { OmittedBytes = (int)reader.Count(int.MaxValue) };
         else if (form != Form.Tombstone)
         {
             var type = (ObjectType)reader.Count((int)ObjectTypes.Last);
@@ -98,6 +123,7 @@ internal readonly record struct StrongRecord(StrongValue Value, RecentReplies Re
         var fields = new FieldBuffer(Value.Bytes.Length + 96 + 16 * Replies.Entries.Count);
         var members = Value.Members;
         var form = !Value.Exists ? Form.Tombstone
+            : Value.OmittedBytes > 0 ? Form.LargeString
             : members is null ? Form.String
             : !members.Cells.IsLarge ? Form.SmallObject
             : members.Cells.IsExtended ? Form.ExtendedObject
@@ -106,6 +132,7 @@ internal readonly record struct StrongRecord(StrongValue Value, RecentReplies Re
         fields.Number(Value.Version);
         fields.Count(Value.ExpiresAt);
         if (form == Form.String) fields.Bytes(Value.Bytes.Span);
+        else if (form == Form.LargeString) fields.Count(Value.OmittedBytes);
         else if (members is not null)
         {
             fields.Count((int)members.Type);

@@ -18,6 +18,16 @@ internal static class StateHeader
         return valueLength > 0 ? stored.Length - valueLength : 0;
     }
 
+    /// <summary>Returns the header of a state that has one plain value, without copying that value.</summary>
+    public static byte[] Of(SiblingSet state)
+    {
+        var only = state.Siblings[0];
+        var withEmptyValue = new SiblingSet(state.Context, only.WithValue(default));
+        var bytes = new byte[SiblingSetCodec.MaxSize(withEmptyValue) + ClockCodec.MaxVarint];
+        var startOfLength = SiblingSetCodec.Write(bytes, withEmptyValue) - 1;
+        return bytes[..(startOfLength + ClockCodec.WriteVarint(bytes.AsSpan(startOfLength), (ulong)only.Value.Length))];
+    }
+
     /// <summary>Whether a header belongs to an encoded state.</summary>
     public static bool Matches(ReadOnlySpan<byte> header, ReadOnlySpan<byte> stored) =>
         !header.IsEmpty && stored.StartsWith(header);

@@ -8,6 +8,19 @@ namespace KvStore.Core.Replication;
 /// </summary>
 internal static class KeptValue
 {
+    /// <summary>One in this many changes is stored whole, because a read steps over the patches since the last such one.</summary>
+    private const int PatchesPerPut = 1024;
+
+    /// <summary>
+    /// Returns the header with which a stored record becomes the changed state, or null if that must be written whole.
+    /// </summary>
+    public static byte[]? HeaderToPatch(SiblingSet changed, SiblingSet stored, int minValueBytes)
+    {
+        if (changed is not { IsPlain: true, Siblings: [var only] } || only.Value.Length < minValueBytes) return null;
+        var keepsValue = stored is { IsPlain: true, Siblings: [var same] } && same.Dot == only.Dot;
+        return keepsValue && changed.Hash % PatchesPerPut != 0 ? StateHeader.Of(changed) : null;
+    }
+
     /// <summary>Returns the state without its value, or null unless it has one string, which the leader had read.</summary>
     public static SiblingSet? Omit(SiblingSet changed, VersionVector readClock)
     {

@@ -20,6 +20,9 @@ internal sealed record ReplicaOptions
     /// </summary>
     public int SmallObjectBytes { get; init; } = 1 << 10;
 
+    /// <summary>The size from which a string is not written again when only its expiry changes. At least 1.</summary>
+    public int PatchedFromBytes { get; init; } = 16 << 10;
+
     /// <summary>The approximate bytes of cells that one step of a fetch requests.</summary>
     public int FetchStepBytes { get; init; } = 128 << 10;
 

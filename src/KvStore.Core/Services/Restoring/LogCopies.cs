@@ -104,8 +104,11 @@ internal sealed class LogCopies
         StrongRecord Find(Key key) =>
             _rows.TryGet(_bucket.Record(key), out var stored) ? Decode(key, stored) : new(default, new RecentReplies());
 
-        StrongRecord Decode(Key key, ReadOnlyMemory<byte> bytes) =>
-            StrongRecord.Decode(bytes, cells => cells.On(pages, new BucketKey(_bucket.Bucket.Name, key)));
+        StrongRecord Decode(Key key, ReadOnlyMemory<byte> bytes)
+        {
+            var record = StrongRecord.Decode(bytes, cells => cells.On(pages, new BucketKey(_bucket.Bucket.Name, key)));
+            return record with { Value = record.Value.WithString(_rows, _bucket, key) };
+        }
     }
 
     /// <summary>Differs between the states of an object, so that parts from two backups are not taken for one object.</summary>

@@ -3,6 +3,7 @@ using Akka.Actor;
 using KvStore.Core.Identity;
 using KvStore.Core.PartitionLogs;
 using KvStore.Core.Rows;
+using KvStore.Core.Strong;
 using KvStore.Data;
 using KvStore.Node.Disk;
 using KvStore.Node.Memory;
@@ -100,8 +101,9 @@ internal sealed class LogDisk(LogContext context, StorageOutbox storage, Partiti
                 for (var i = 0; i < rows.Writes.Count; i++)
                 {
                     var row = rows.Writes[i];
-                    if (row.Value.Length >= LargeValues.MinBytes && BucketRows.KeyOfRecord(row.Key) is { } large)
-                        context.Disk.LargeValues.Record(large, row.Value.Length);
+                    var size = Math.Max(row.Value.Length, StrongRecord.OmittedBytesIn(row.Value));
+                    if (size >= LargeValues.MinBytes && BucketRows.KeyOfRecord(row.Key) is { } large)
+                        context.Disk.LargeValues.Record(large, size);
                     if (row.Kind != RowWriteKind.Put || writes.Encoded is null) writes.Add(WriteOf(row));
                     else writes.Encoded.Put(Keys.RowIn(buffer, row.Key), row.Value.Span);
                 }

@@ -166,7 +166,7 @@ internal abstract class LogJob(LogDisk disk) : DiskJob(disk.Self, disk.Partition
             var record = log.TryGet(bucket.Record(key), out var bytes) ? StrongRecord.Decode(bytes) : default(StrongRecord?);
             Reply = new LogProtocol.KeyInspected(
                 state?.Applied.Slot ?? 0, state?.IsComplete ?? true,
-                record is var (value, replies) ? StrongCopy.Of(value, replies.ChangedAt) : null);
+                record is var (value, replies) ? StrongCopy.Of(value.WithString(log, bucket, key), replies.ChangedAt) : null);
             return (true, 0);
         }
     }

@@ -26,6 +26,8 @@ internal sealed class StrongCommandFunction(
 
     public override bool MayRunLong => command.Command is RunScript or Transaction or RestrictedCommand { Inner: RunScript };
 
+    protected override bool IgnoresValues => command.Command is KeyCommand { IgnoresValue: true };
+
     protected override StrongDecision Decide(
         BatchContext batch, IReadOnlyList<StrongKey> keys, StrongValue?[] changes, int evaluation)
     {
@@ -37,6 +39,7 @@ internal sealed class StrongCommandFunction(
             {
                 Type = found.Type,
                 Members = found.Members,
+                OmittedBytes = found.OmittedBytes,
                 CollectionId = StrongCollectionId.Of(found),
                 IsPartlyRestored = RestoredPart.IsUnfinished(found.RestoreMark),
                 Floor = IsRead ? 0 : FloorOf(batch, found),

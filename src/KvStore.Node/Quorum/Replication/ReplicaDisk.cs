@@ -9,10 +9,12 @@ using KvStore.Core.Hints;
 using KvStore.Core.Identity;
 using KvStore.Core.Objects;
 using KvStore.Core.Replication;
+using KvStore.Core.RollingUpgrade;
 using KvStore.Core.Transactions;
 using KvStore.Data;
 using KvStore.Node.Disk;
 using KvStore.Node.Listing;
+using KvStore.Storage.Format;
 using KvStore.Transport.Loop;
 
 namespace KvStore.Node.Replication;
@@ -143,18 +145,16 @@ internal sealed class ReplicaDisk(ReplicaContext context, PartitionId partition,
 
     private void StoreRecords(ReplicaEffect.Store store, StorageProtocol.DataWrite[] derived, DueKey? wasDue, DueKey? due)
     {
-        // In a conditional expression, null would be converted to an empty value instead of an absent one.
-        ReadOnlyMemory<byte>? bytes = null;
-        if (!store.Set.IsEmpty) bytes = BytesOf(store.Set);
-        context.Disk.LargeValues.Record(store.Key, bytes?.Length ?? 0);
-        _batch.Add(new StorageProtocol.DataWrite(DataKeys.State(partition, store.Key), bytes));
+        var record = RecordOf(store, out var size);
+        context.Disk.LargeValues.Record(store.Key, size);
+        _batch.Add(record);
         _batch.AddRange(derived);
         if (wasDue is { } removed && wasDue != due) _batch.Add(DueRecord(removed, isPresent: false));
         if (due is { } added && wasDue != due) _batch.Add(DueRecord(added, isPresent: true));
         if (store.Pages is { } pages) _batch.AddRange(WritesOf(store.Key, pages));
         for (var i = 0; i < store.FallbackFor.Count; i++)
         {
-            var hint = new HintRecord(slot.Pass.Time.Now, bytes?.Length ?? 0, Counts: true).ToBytes();
+            var hint = new HintRecord(slot.Pass.Time.Now, size, Counts: true).ToBytes();
             _batch.Add(
                 new StorageProtocol.DataWrite(DataKeys.Hint(new HintId(store.FallbackFor[i], partition, store.Key)), hint));
         }
@@ -358,6 +358,25 @@ internal sealed class ReplicaDisk(ReplicaContext context, PartitionId partition,
             yield return new(Page(under, page), bytes is null ? default(ReadOnlyMemory<byte>?) : bytes);
 
         byte[] Page(Key under, long page) => DataKeys.Page(partition, name with { Key = under }, page);
+    }
+
+    /// <summary>Returns the write of a key's record, and the size that the record then has.</summary>
+    private StorageProtocol.DataWrite RecordOf(ReplicaEffect.Store store, out int size)
+    {
+        var key = DataKeys.State(partition, store.Key);
+        size = 0;
+        if (store.Set.IsEmpty) return new StorageProtocol.DataWrite(key, Value: null);
+        var mayPatch = store.Before is not null && Version7.PatchesRecords(context.Ring.Level);
+        if (mayPatch && KeptValue.HeaderToPatch(store.Set, store.Before!, context.Options.PatchedFromBytes) is { } header)
+        {
+            var keptBytes = store.Set.Siblings[0].Value.Length;
+            size = header.Length + keptBytes;
+            return new StorageProtocol.DataWrite(key, ValuePatch.Encode(header, keptBytes)) { IsPatch = true };
+        }
+
+        var bytes = BytesOf(store.Set);
+        size = bytes.Length;
+        return new StorageProtocol.DataWrite(key, bytes);
     }
 
     private static ReadOnlyMemory<byte> BytesOf(SiblingSet set)

@@ -62,8 +62,8 @@ internal sealed class CommitGroup(
         var rest = records.Operations;
         for (var i = 0; Operations.TryRead(ref rest, out var kind, out var key, out var value); i++)
         {
-            writes[i] = kind == ValueKind.Put
-                ? new DataWrite(key.ToArray(), value.ToArray())
+            writes[i] = kind is ValueKind.Put or ValueKind.Patch
+                ? new DataWrite(key.ToArray(), value.ToArray()) { IsPatch = kind == ValueKind.Patch }
                 : new DataWrite(key.ToArray(), Value: null, kind == ValueKind.RangeDelete ? value.ToArray() : null);
         }
         var (commits, start) = (new List<Commit>(members.Length), 0);

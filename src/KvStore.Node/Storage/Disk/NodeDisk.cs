@@ -26,6 +26,7 @@ namespace KvStore.Node.Disk;
 /// </summary>
 public sealed class NodeDisk : IExtension
 {
+    private readonly LoadedValues _loadedValues = new();
     private readonly ActorSystem _system;
     private readonly bool[] _reopened = new bool[PartitionId.MaxCount];
     private readonly Lock _rowsGate = new();
@@ -207,11 +208,19 @@ public sealed class NodeDisk : IExtension
     /// <summary>Loads the state of a key if that needs no disk access. Returns false otherwise.</summary>
     public bool TryLoad(ReadOnlySpan<byte> key, out LoadResult result)
     {
-        var sink = new Copy();
-        var lookup = TryReadCached(key, ref sink);
-        if (lookup == RecordLookup.Unreadable) result = LoadResult.Unreadable;
-        else result = sink.Bytes is null ? LoadResult.Absent : ResultOf(sink.Bytes);
-        return lookup != RecordLookup.NeedsDisk;
+        try
+        {
+            var sink = new StateSink(_loadedValues, key);
+            var answer = Store.TryGetCached(key, null, ref sink);
+            StorageMetrics.Count(answer);
+            result = answer == CachedLookup.Found ? ResultOf(sink.State) : LoadResult.Absent;
+            return answer != CachedLookup.NotCached;
+        }
+        catch (StorageException)
+        {
+            result = LoadResult.Unreadable;
+            return true;
+        }
     }
 
     /// <summary>Loads the state of a key. May block on the disk.</summary>
@@ -219,8 +228,8 @@ public sealed class NodeDisk : IExtension
     {
         try
         {
-            var sink = new Copy();
-            return Store.Get(key, null, ref sink) ? ResultOf(sink.Bytes) : LoadResult.Absent;
+            var sink = new StateSink(_loadedValues, key);
+            return Store.Get(key, null, ref sink) ? ResultOf(sink.State) : LoadResult.Absent;
         }
         catch (StorageException)
         {
@@ -380,9 +389,9 @@ public sealed class NodeDisk : IExtension
         }
     }
 
-    private LoadResult ResultOf(byte[] bytes)
+    private LoadResult ResultOf(SiblingSet? set)
     {
-        if (!SiblingSetCodec.TryRead(bytes, out var set)) return LoadResult.Unreadable;
+        if (set is null) return LoadResult.Unreadable;
 
         // A large object from an image names the source as the holder of its pages. Other nodes would fetch them from there,
         // after the source has deleted the partition.
@@ -403,6 +412,16 @@ public sealed class NodeDisk : IExtension
             if (IsHeader) value = value[..headerLength];
             Bytes = GC.AllocateUninitializedArray<byte>(value.Length);
             value.CopyTo(Bytes);
+        }
+
+        /// <summary>A replica patches only the header of a state.</summary>
+        public void Accept(ReadOnlySpan<byte> head, ReadOnlySpan<byte> rest)
+        {
+            IsHeader = AcceptsHeader && head.Length + rest.Length >= StateHeader.MinStateBytes;
+            if (IsHeader) rest = default;
+            Bytes = GC.AllocateUninitializedArray<byte>(head.Length + rest.Length);
+            head.CopyTo(Bytes);
+            rest.CopyTo(Bytes.AsSpan(head.Length));
         }
     }
 }

@@ -7,6 +7,7 @@ using KvStore.Core.Identity;
 using KvStore.Core.Objects;
 using KvStore.Core.Replication;
 using KvStore.Storage;
+using KvStore.Storage.Format;
 using KvStore.Wire;
 
 namespace KvStore.Node.Disk;
@@ -24,10 +25,13 @@ internal static class StorageProtocol
     /// </summary>
     public readonly record struct DataWrite(byte[] Key, ReadOnlyMemory<byte>? Value, byte[]? End = null)
     {
+        /// <summary>Whether the value is a <see cref="ValuePatch"/>.</summary>
+        public bool IsPatch { get; init; }
+
         public void AddTo(WriteBatch batch)
         {
             if (End is { } end) batch.DeleteRange(Key, end);
-            else if (Value is { } value) batch.Put(Key, value.Span);
+            else if (Value is { } value) batch.Store(IsPatch ? ValueKind.Patch : ValueKind.Put, Key, value.Span);
             else batch.Delete(Key);
         }
     }

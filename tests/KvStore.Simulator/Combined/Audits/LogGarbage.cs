@@ -55,6 +55,8 @@ internal static class LogGarbage
         {
             var name = new BucketKey(bucket.Bucket.Name, bucket.ReadOrdered(row.Key).Key);
             var value = StrongRecord.Decode(row.Value, cells => cells.On(pages, name)).Value;
+            if (value.OmittedBytes > 0 && pages.Read(name, page: -1)?.Length != value.OmittedBytes)
+                yield return $"a lost string: {name}";
             if (!value.Exists) yield return $"a tombstone: {name}";
             else if (value.IsExpiredAt(time)) yield return $"an expired value: {name}";
             if (value.Members is { } members && StoredObjects.TextOf(members.Cells, name, pages) is null)
