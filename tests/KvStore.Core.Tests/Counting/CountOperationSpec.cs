@@ -50,6 +50,30 @@ public sealed class CountOperationSpec
         Assert.Equal(isOfQuorums, _effects.OfType<CountEffect.Reply>().Single().HasQuorums);
     }
 
+    [Theory]
+    [InlineData("222", 2)]
+    [InlineData("322", 3)]
+    [InlineData("!22", 3)]
+    public void The_last_primary_is_asked_only_if_the_others_do_not_decide(string envelope, int asked)
+    {
+        Started(envelope, w: 2, fewestFrom: A);
+
+        Replied(2);
+        Assert.Equal(asked * Partitions, _effects.OfType<CountEffect.SendCount>().Count());
+    }
+
+    [Fact]
+    public void All_primaries_are_asked_once_a_reply_is_late()
+    {
+        var count = Started("?22", w: 2, fewestFrom: A);
+        Assert.Empty(_effects.OfType<CountEffect.Reply>());
+
+        count.OnLate(_effects);
+        Answer(count, "?22");
+
+        Replied(2);
+    }
+
     [Fact]
     public void Primaries_that_differ_by_a_write_in_flight_are_asked_again()
     {
@@ -70,12 +94,15 @@ public sealed class CountOperationSpec
         Replied(null);
     }
 
-    private CountOperation Started(string envelope, int w, bool isEstimate = false)
+    private CountOperation Started(string envelope, int w, bool isEstimate = false, NodeId? fewestFrom = null)
     {
         _effects.Clear();
         _done = 0;
         var count = new CountOperation(
-            () => Ring, Quorum.Create(3, 2, w), isEstimate, node => envelope[Array.IndexOf(Owners, node)] != '-');
+            () => Ring, Quorum.Create(3, 2, w), isEstimate, node => envelope[Array.IndexOf(Owners, node)] != '-')
+        {
+            FewestFrom = fewestFrom,
+        };
         count.Start(_effects);
         Answer(count, envelope);
         return count;

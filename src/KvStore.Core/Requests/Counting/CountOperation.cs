@@ -42,6 +42,11 @@ internal sealed class CountOperation(
     /// </summary>
     public bool NeedsEveryPrimary { get; init; }
 
+    /// <summary>
+    /// The counting node, if a poll may begin with as few primaries as can decide it. That node is then the first. Null asks all.
+    /// </summary>
+    public NodeId? FewestFrom { get; set; }
+
     public void Start(List<CountEffect> effects) => Advance(effects);
 
     /// <summary>Handles a primary's reply. The totals are null if it has no count or was unreachable.</summary>
@@ -51,7 +56,16 @@ internal sealed class CountOperation(
             return;
         asked.OnAnswer(from, tally);
         _hasProgressed |= tally is not null;
-        Decide(poll);
+        Decide(poll, effects);
+        Advance(effects);
+    }
+
+    /// <summary>Asks all primaries from now on, because one of those that were asked may not reply.</summary>
+    public void OnLate(List<CountEffect> effects)
+    {
+        FewestFrom = null;
+        foreach (var poll in _polls.Keys.Order())
+            Decide(poll, effects);
         Advance(effects);
     }
 
@@ -59,9 +73,7 @@ internal sealed class CountOperation(
     public void OnSlow(List<CountEffect> effects)
     {
         _isSlow = true;
-        foreach (var poll in _polls.Keys.Order())
-            Decide(poll);
-        Advance(effects);
+        OnLate(effects);
     }
 
     /// <summary>
@@ -87,11 +99,14 @@ internal sealed class CountOperation(
         {
             var preferenceList = ring().PreferenceList(next.Partition, quorum.N);
             var primaries = preferenceList.Primaries.Where(isReachable).ToList();
-            _polls.Add(++_lastPoll,
-                new PartitionCountPoll(next.Partition, next.Attempt, quorum.Among(preferenceList.Primaries.Length), primaries));
-            foreach (var primary in primaries)
-                effects.Add(new CountEffect.SendCount(_lastPoll, primary, next.Partition, preferenceList.Epoch));
-            Decide(_lastPoll);
+            if (FewestFrom is { } self && primaries.Remove(self))
+                primaries.Insert(0, self);
+            var ofPartition = quorum.Among(preferenceList.Primaries.Length);
+            _polls.Add(++_lastPoll, new PartitionCountPoll(next.Partition, next.Attempt, ofPartition, primaries)
+            {
+                Epoch = preferenceList.Epoch,
+            });
+            Decide(_lastPoll, effects);
         }
 
         if (_polls.Count > 0 || _replied)
@@ -101,12 +116,17 @@ internal sealed class CountOperation(
         effects.Add(new CountEffect.Reply(_sum, [.. _open], hasQuorums) { Empty = [.. _empty] });
     }
 
-    private void Decide(long number)
+    private void Decide(long number, List<CountEffect> effects)
     {
         var poll = _polls[number];
         var isOver = NeedsEveryPrimary ? poll.HasAllAnswers : poll.IsOver(_isSlow);
         if (!isOver)
+        {
+            while (poll.NextToAsk(asksAll: FewestFrom is null) is { } primary)
+                effects.Add(new CountEffect.SendCount(number, primary, poll.Partition, poll.Epoch));
             return;
+        }
+
         _polls.Remove(number);
         if (TotalsOf(poll) is { } tally)
             Add(poll, tally);

@@ -7,9 +7,10 @@ namespace KvStore.Core.Counting;
 /// Collects the counts that one partition's primaries report for a bucket, and decides the result. Owned by a
 /// <see cref="CountOperation"/>.
 /// </summary>
-internal sealed class PartitionCountPoll(PartitionId partition, int attempt, Quorum quorum, IEnumerable<NodeId> asked)
+internal sealed class PartitionCountPoll(PartitionId partition, int attempt, Quorum quorum, IReadOnlyList<NodeId> primaries)
 {
-    private readonly HashSet<NodeId> _awaited = [.. asked];
+    private readonly HashSet<NodeId> _awaited = [.. primaries];
+    private readonly Queue<NodeId> _unasked = new(primaries);
     private readonly List<KeyTotals> _replies = [];
     private bool _hasRefusal;
 
@@ -17,10 +18,24 @@ internal sealed class PartitionCountPoll(PartitionId partition, int attempt, Quo
 
     public int Attempt => attempt;
 
+    public required RingEpoch Epoch { get; init; }
+
     public bool HasQuorum => _replies.Count >= quorum.R;
 
     /// <summary>The number of primaries that both forms a read quorum and overlaps every write quorum.</summary>
     private int RepliesNeeded => Math.Max(quorum.R, quorum.N - quorum.W + 1);
+
+    /// <summary>
+    /// Returns the next primary to ask, or null. The first few suffice if they agree, so the others are asked only if they do
+    /// not, or if <paramref name="asksAll"/> is set.
+    /// </summary>
+    public NodeId? NextToAsk(bool asksAll)
+    {
+        var isFirstRound = primaries.Count - _unasked.Count < RepliesNeeded;
+        var hasNoneInFlight = _awaited.Count == _unasked.Count;
+        var isNeeded = asksAll || isFirstRound || hasNoneInFlight || _hasRefusal;
+        return isNeeded && _unasked.TryDequeue(out var next) ? next : null;
+    }
 
     public void OnAnswer(NodeId from, KeyTotals? tally)
     {

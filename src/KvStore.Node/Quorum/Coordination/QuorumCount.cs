@@ -17,6 +17,9 @@ namespace KvStore.Node.Coordination;
 /// </summary>
 internal sealed class QuorumCount : ReceiveActor, IWithTimers
 {
+    /// <summary>The longest that a primary which has just stopped responding delays the count.</summary>
+    private static readonly TimeSpan AskAllAfter = TimeSpan.FromMilliseconds(200);
+
     private readonly RequestContext _context;
     private readonly CountKeys _request;
     private readonly IActorRef _client;
@@ -32,8 +35,12 @@ internal sealed class QuorumCount : ReceiveActor, IWithTimers
         _operation = new CountOperation(() => context.Ring, bucket.Quorum, request.IsEstimate, isAsked, request.Among)
         {
             NeedsEveryPrimary = request.RequiredMembers is not null,
+
+            // With sites, the nearest primaries reply first if all are asked.
+            FewestFrom = request.RequiredMembers is null && !context.Ring.HasSites ? context.Self : null,
         };
         Receive<Tagged>(m => Do(() => OnAnswer(m.Tag, m.Answer)));
+        Receive<Late>(_ => Do(() => _operation.OnLate(_effects)));
         Receive<Slow>(_ => Do(() => _operation.OnSlow(_effects)));
         Receive<Deadline>(_ => Do(() => _operation.OnTimeout(_effects)));
     }
@@ -45,6 +52,7 @@ internal sealed class QuorumCount : ReceiveActor, IWithTimers
 
     protected override void PreStart()
     {
+        Timers.StartSingleTimer(nameof(Late), new Late(), AskAllAfter);
         Timers.StartSingleTimer(nameof(Slow), new Slow(), _context.Timeouts.Replica);
         Timers.StartPeriodicTimer(nameof(Deadline), new Deadline(), _context.Timeouts.Request);
         Do(() => _operation.Start(_effects));
@@ -96,6 +104,8 @@ internal sealed class QuorumCount : ReceiveActor, IWithTimers
                 throw new UnreachableException();
         }
     }
+
+    private sealed class Late : ILocalMessage;
 
     private sealed class Slow : ILocalMessage;
 
