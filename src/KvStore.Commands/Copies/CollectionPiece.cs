@@ -13,10 +13,11 @@ namespace KvStore.Commands.Copies;
 /// <param name="Type">The collection's type.</param>
 /// <param name="ExpiresAt">Its expiry; 0 for never.</param>
 /// <param name="Total">The number of all its members.</param>
-/// <param name="Count">The number of members in this piece.</param>
-/// <param name="Encoded">Those members, as <see cref="MembersCodec"/> writes them.</param>
+/// <param name="Length">The number of members that this piece spans.</param>
+/// <param name="Count">The number of those that have not expired. A hash of only expired fields would count as absent.</param>
+/// <param name="Encoded">The latter, as <see cref="MembersCodec"/> writes them.</param>
 internal sealed record CollectionPiece(
-    ulong Mark, ObjectType Type, long ExpiresAt, long Total, long Count, ReadOnlyMemory<byte> Encoded)
+    ulong Mark, ObjectType Type, long ExpiresAt, long Total, long Length, long Count, ReadOnlyMemory<byte> Encoded)
 {
     /// <summary><c>KV.PIECE key rank</c> returns the piece that begins at a rank, or nil if the key holds no collection.</summary>
     public const string Reader = "KV.PIECE";
@@ -49,19 +50,19 @@ internal sealed record CollectionPiece(
     public static CollectionPiece? In(Reply reply)
     {
         if (reply is not Reply.List { Items: [.., Reply.Bytes members] items }) return null;
-        return new CollectionPiece((ulong)Number(0), (ObjectType)Number(1), Number(2), Number(3), Number(4), members.Value);
+        return new CollectionPiece((ulong)Number(0), (ObjectType)Number(1), Number(2), Number(3), Number(4), Number(5), members.Value);
 
         long Number(int index) => ((Reply.Integer)items[index]).Value;
     }
 
-    /// <summary>Returns the command that adds it to a staging key, which has the members before this rank.</summary>
-    public Invocation Write(Key staging, long rank) =>
-        new(Writer, [staging.Memory, ArgumentParser.OfInteger((int)Type), ArgumentParser.OfInteger(rank), Encoded]);
+    /// <summary>Returns the command that adds it to a staging key, which has this many members.</summary>
+    public Invocation Write(Key staging, long staged) =>
+        new(Writer, [staging.Memory, ArgumentParser.OfInteger((int)Type), ArgumentParser.OfInteger(staged), Encoded]);
 
     /// <summary>Returns the command that checks that a staging key is complete, and gives it the collection's expiry.</summary>
-    public Invocation Complete(Key staging)
+    public Invocation Complete(Key staging, long staged)
     {
-        var write = (this with { Encoded = default }).Write(staging, Total);
+        var write = (this with { Encoded = default }).Write(staging, staged);
         return new Invocation(Writer, [.. write.Arguments, ArgumentParser.OfInteger(ExpiresAt)]);
     }
 
@@ -72,17 +73,19 @@ internal sealed record CollectionPiece(
         {
             if (current.Members is not { } members || rank < 0 || rank >= members.Count) return Decision.Only(Reply.None);
             var taken = new List<Member>();
+            var length = 0L;
             var bytes = 0L;
             foreach (var member in members.From(rank))
             {
-                taken.Add(member);
+                length++;
+                if (!member.IsExpiredAt(at.ExpiryTime)) taken.Add(member);
                 bytes += Cell.Overhead + member.Name.Length + member.Value.Length;
                 if (bytes >= MaxBytes) break;
             }
 
             at.Work?.OnMemberRead(bytes);
             var mark = (long)WatchedKey.Of(key: default, current).Mark;
-            long[] numbers = [mark, (long)members.Type, current.ExpiresAt, members.Count, taken.Count];
+            long[] numbers = [mark, (long)members.Type, current.ExpiresAt, members.Count, length, taken.Count];
             var encoded = new Reply.Bytes(MembersCodec.Encode(Members.OfSorted(members.Type, taken)));
             return Decision.Only(new Reply.List([.. numbers.Select(static number => new Reply.Integer(number)), encoded]));
         };

@@ -50,6 +50,7 @@ internal sealed class StagedRename(KeyValueGateway gateway, Ring ring, BucketDef
         try
         {
             CollectionPiece? first = null;
+            var staged = 0L;
             for (var rank = 0L; first is null || rank < first.Total;)
             {
                 var found = await Read(CollectionPiece.Read(_source.Memory, rank), ReservesSource ? transaction : null, cancelled);
@@ -59,14 +60,16 @@ internal sealed class StagedRename(KeyValueGateway gateway, Ring ring, BucketDef
                 var piece = CollectionPiece.In(reply);
                 first ??= piece;
                 if (piece is null || piece.Mark != first!.Mark) return null;
+                rank += piece.Length;
+                if (piece.Count == 0) continue;
 
-                var answer = await gateway.Run(new BucketKey(bucket.Name, staging), piece.Write(staging, rank), cancelled);
+                var answer = await gateway.Run(new BucketKey(bucket.Name, staging), piece.Write(staging, staged), cancelled);
                 if (!Problems.OfCommand(answer, onlyReads: false).TryGet(out var written, out var problem))
                     return problem.Code == "UNKNOWN" ? default(Outcome<Reply>?) : problem;
                 if (written != Reply.One) return written is Reply.Error ? written : default(Outcome<Reply>?);
-                rank += piece.Count;
+                staged += piece.Count;
             }
-            return await Swap(transaction, first, staging);
+            return await Swap(transaction, first, staging, staged);
         }
         finally
         {
@@ -86,12 +89,12 @@ internal sealed class StagedRename(KeyValueGateway gateway, Ring ring, BucketDef
         return held.Replies is [var replies] ? replies.Items[0] : FailureOf(held);
     }
 
-    private async Task<Outcome<Reply>?> Swap(OpenTransaction transaction, CollectionPiece source, Key staging)
+    private async Task<Outcome<Reply>?> Swap(OpenTransaction transaction, CollectionPiece source, Key staging, long staged)
     {
         var watched = new WatchedKey(_source.Memory, source.Mark, Exists: true);
         var leaving = PartOf(_source, [watched], PatchKey.Deletion(_source.Memory, "rename_from"u8));
-        var arriving = PartOf(
-            _destination, [], source.Complete(staging), new Invocation(rename.Name, [staging.Memory, _destination.Memory]));
+        var last = new Invocation(rename.Name, [staging.Memory, _destination.Memory]);
+        var arriving = PartOf(_destination, [], source.Complete(staging, staged), last);
         var isSourceFirst = PartitionOf(_source).Value < PartitionOf(_destination).Value;
         var held = await transaction.Hold(isSourceFirst ? [leaving, arriving] : [arriving, leaving]);
         if (held.Replies is null) return held.Rejection == Reply.None ? null : FailureOf(held);

@@ -92,6 +92,37 @@ public sealed class LargeRenameSpec : IDisposable
         await AssertNoPageIsLeft();
     });
 
+    [Theory]
+    [MemberData(nameof(Buckets))]
+    public void A_hash_whose_first_pieces_have_expired_is_renamed(string bucket) => Run(bucket, async () =>
+    {
+        await Fill("from", InPieces + 20);
+        var first = Enumerable.Range(0, InPieces + 20).Select(field => $"f{field}").Order(StringComparer.Ordinal).Take(12);
+        await _client.Ask($"HPEXPIRE from 100 FIELDS 12 {string.Join(' ', first)}");
+        await _world.Delay(TimeSpan.FromSeconds(1));
+
+        await _client.Expect("RENAME from to", "+OK");
+
+        await _client.Expect("HLEN to", $":{InPieces + 8}");
+    });
+
+    [Fact]
+    public void The_copy_does_not_count_toward_a_size_limit() => Run(RedisCluster.Default, async () =>
+    {
+        _cluster.Nodes.Listener(1)!.MaySetMaxMemory = true;
+        var other = await _cluster.Connect(1);
+        await other.Expect("CONFIG SET maxmemory 1500k maxmemory-policy allkeys-lru", "+OK");
+        await Fill("from", InPieces);
+        _client.Send("RENAME from to");
+        while (StagedStates().All(state => state.Cells.Bytes < 600_000)) await _world.Delay(TimeSpan.FromMilliseconds(1));
+
+        _cluster.Nodes.Crash(0, CrashKind.Reset);
+        await _world.Delay(TimeSpan.FromSeconds(20));
+
+        await other.Expect("HLEN from", $":{InPieces}");
+        Assert.Contains("used_memory:120", (await other.Ask("INFO memory")).Text, StringComparison.Ordinal);
+    });
+
     [Fact]
     public void Renamenx_leaves_both_keys_if_the_destination_appears_meanwhile() => Run(RedisCluster.Default, async () =>
     {

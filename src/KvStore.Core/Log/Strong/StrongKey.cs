@@ -176,10 +176,7 @@ internal sealed class StrongKey
         return Value.Members is null ? null : Members.Of(Value.Type, cells);
     }
 
-    private KeyTotals TotalsOf(in StrongValue value)
-    {
-        if (!value.Exists) return default;
-        var keys = StagingKeys.Contains(Name.Span) ? 0 : 1;
-        return new KeyTotals(keys, Name.Length + value.Size, value.EndsAt == 0 ? 0 : keys, Names: 0);
-    }
+    private KeyTotals TotalsOf(in StrongValue value) => value.Exists && !StagingKeys.Contains(Name.Span)
+        ? new KeyTotals(1, Name.Length + value.Size, value.EndsAt == 0 ? 0 : 1, Names: 0)
+        : default;
 }

@@ -4,7 +4,8 @@ namespace KvStore.Core.Identity;
 
 /// <summary>
 /// The keys under which a rename builds its copy of a large collection, in the destination's bucket and partition. They are left
-/// out of listings, key counts, notifications and restores, so that the rename appears to happen at once.
+/// out of listings, counts, notifications and restores, so that the rename appears to happen at once. If their size counted, a
+/// rename could make its bucket evict the source.
 /// </summary>
 internal static class StagingKeys
 {

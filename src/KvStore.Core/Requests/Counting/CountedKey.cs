@@ -19,6 +19,8 @@ internal readonly record struct CountedKey(long Bytes, long ExpiresAt)
     /// </summary>
     public static CountedKey Of(Key key, SiblingSet set, ConflictPolicy policy)
     {
+        if (StagingKeys.Contains(key.Span))
+            return default;
         if (!set.Cells.IsEmpty && ObjectView.HeadOf(set) is { } head)
             return new CountedKey(key.Length + set.Cells.Bytes, head.EndsAt);
         set = ObjectView.Flatten(set);
@@ -42,9 +44,7 @@ internal readonly record struct CountedKey(long Bytes, long ExpiresAt)
     public bool IsInDueIndex(BucketKey name, SiblingSet state) =>
         ExpiresAt == 0 || DueKey.Of(name, state)?.Second == DueKey.SecondOf(ExpiresAt);
 
-    internal KeyTotals TallyOf(Key key) => StagingKeys.Contains(key.Span)
-        ? new(Keys: 0, Bytes, Expiring: 0, Names: 0)
-        : new(1, Bytes, ExpiresAt == 0 ? 0 : 1, StableHash.Of(key.Span));
+    internal KeyTotals TallyOf(Key key) => new(1, Bytes, ExpiresAt == 0 ? 0 : 1, StableHash.Of(key.Span));
 
     private static long Later(long a, long b) => a == 0 || b == 0 ? 0 : Math.Max(a, b);
 }
