@@ -79,7 +79,7 @@ internal abstract record Change
     /// <param name="ExpiresAt">The expiry in Unix milliseconds, or 0 for none.</param>
     public sealed record PutMembers(Members Members, long ExpiresAt = 0) : Change
     {
-        /// <summary>Whether the members come from a key that the same command deletes, so that they may keep their pages.</summary>
+        /// <summary>Whether the same command deletes the members' former key, so that they may keep their pages.</summary>
         public bool IsRename { get; init; }
 
         /// <summary>Two keys must never share pages, so the large object of another key is otherwise written in full.</summary>

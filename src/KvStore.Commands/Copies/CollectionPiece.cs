@@ -19,7 +19,7 @@ namespace KvStore.Commands.Copies;
 internal sealed record CollectionPiece(
     ulong Mark, ObjectType Type, long ExpiresAt, long Total, long Length, long Count, ReadOnlyMemory<byte> Encoded)
 {
-    /// <summary><c>KV.PIECE key rank</c> returns the piece that begins at a rank, or nil if the key holds no collection.</summary>
+    /// <summary><c>KV.PIECE key rank</c> returns the piece that begins at a rank, or nil if there is none.</summary>
     public const string Reader = "KV.PIECE";
 
     /// <summary>
@@ -50,7 +50,8 @@ internal sealed record CollectionPiece(
     public static CollectionPiece? In(Reply reply)
     {
         if (reply is not Reply.List { Items: [.., Reply.Bytes members] items }) return null;
-        return new CollectionPiece((ulong)Number(0), (ObjectType)Number(1), Number(2), Number(3), Number(4), Number(5), members.Value);
+        return new CollectionPiece(
+            (ulong)Number(0), (ObjectType)Number(1), Number(2), Number(3), Number(4), Number(5), members.Value);
 
         long Number(int index) => ((Reply.Integer)items[index]).Value;
     }

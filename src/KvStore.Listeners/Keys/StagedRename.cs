@@ -53,7 +53,8 @@ internal sealed class StagedRename(KeyValueGateway gateway, Ring ring, BucketDef
             var staged = 0L;
             for (var rank = 0L; first is null || rank < first.Total;)
             {
-                var found = await Read(CollectionPiece.Read(_source.Memory, rank), ReservesSource ? transaction : null, cancelled);
+                var read = CollectionPiece.Read(_source.Memory, rank);
+                var found = await Read(read, ReservesSource ? transaction : null, cancelled);
                 if (found is not { } outcome) return null;
                 if (!outcome.TryGet(out var reply, out var unread)) return unread;
                 if (reply is Reply.Error error) return error;
@@ -80,7 +81,7 @@ internal sealed class StagedRename(KeyValueGateway gateway, Ring ring, BucketDef
         }
     }
 
-    /// <summary>Runs a read of the source. As a part, it also renews the reservation, which would end after a few seconds.</summary>
+    /// <summary>Reads the source. As a part, the read renews the reservation, which would end after a few seconds.</summary>
     private async Task<Outcome<Reply>?> Read(Invocation read, OpenTransaction? reserving, CancellationToken cancelled)
     {
         if (reserving is null)

@@ -50,7 +50,8 @@ internal sealed class RenameWorkload(BucketClient client) : IAtomicWorkload
     {
         var found = (await ReadAll(connection)).Texts;
         var lost = _added.Except(_mayBeRemoved).Except(found).Select(member => $"lost member: {Short(member)}");
-        return [.. _violations, .. lost, .. _removed.Intersect(found).Select(member => $"removed member is back: {Short(member)}")];
+        var revived = _removed.Intersect(found).Select(member => $"removed member is back: {Short(member)}");
+        return [.. _violations, .. lost, .. revived];
     }
 
     private static string[] WithColocated(string[] keys) => [keys[0], $"{{{keys[0]}}}a", $"{{{keys[0]}}}b", keys[1]];
@@ -68,7 +69,7 @@ internal sealed class RenameWorkload(BucketClient client) : IAtomicWorkload
         return members;
     }
 
-    /// <summary>Changes a set before and after its rename, and creates the next one at its former key, in one transaction.</summary>
+    /// <summary>In one transaction, changes a set before and after its rename, and writes its former key again.</summary>
     private async Task RenameAndChange(RedisConnection connection, string from, string to)
     {
         var victim = client.Draw(_added.Except(_initial).Except(_mayBeRemoved), 1).FirstOrDefault(NewMember());

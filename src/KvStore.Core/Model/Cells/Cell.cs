@@ -28,7 +28,7 @@ internal sealed class Cell(
     /// <summary>The time of this version's latest <see cref="Touches">touch</see>, if any.</summary>
     public HybridTimestamp TouchedAt { get; } = touchedAt;
 
-    /// <summary>The hash that a <see cref="Renames">rename</see> has given this version; 0 if it was written at its key.</summary>
+    /// <summary>The hash that a <see cref="Renames">rename</see> has given this version; otherwise 0.</summary>
     public ulong InheritedHash { get; } = inheritedHash;
 
     /// <summary>Returns the latest version, as commands see it.</summary>

@@ -85,7 +85,7 @@ internal sealed class CellMap
     /// <summary>Returns the digest of a large map for another node that stores the same pages.</summary>
     public CellMap HeldBy(NodeId holder) => new(_roots, Bytes, LatestExpiry, Layout! with { Holder = holder });
 
-    /// <summary>Returns the cells for another key, in constant time if they are large. The former key must give them up.</summary>
+    /// <summary>Returns the cells for another key, without reading a page. The former key must give them up.</summary>
     /// <param name="write">The rename; <see cref="CellWrite.None"/> in a strong bucket.</param>
     internal CellMap RenamedBy(CellWrite write)
     {

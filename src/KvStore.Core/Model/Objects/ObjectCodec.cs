@@ -25,7 +25,7 @@ internal static class ObjectCodec
     /// <summary>The kind of the entry that names the source of a rename, among the removals.</summary>
     private const int Rename = 2 * Cut;
 
-    /// <summary>Begins a digest with the name of its pages. Any other begins with its next page number, which is never 0.</summary>
+    /// <summary>Begins a digest with the name of its pages. Any other begins with a page number, which is never 0.</summary>
     private const int WithName = 0;
 
     private enum Form

@@ -8,7 +8,7 @@ namespace KvStore.Core.Replication;
 /// </summary>
 internal static class KeptValue
 {
-    /// <summary>One in this many changes is stored whole, because a read steps over the patches since the last such one.</summary>
+    /// <summary>One in this many changes is stored whole, because a read steps over the patches since then.</summary>
     private const int PatchesPerPut = 1024;
 
     /// <summary>

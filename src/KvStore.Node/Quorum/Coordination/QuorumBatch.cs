@@ -82,7 +82,8 @@ internal sealed class QuorumBatch : WriteDriver
     {
         // Only a conditional change can leave out a value that it keeps, so a large one is checked even after a recent read.
         var hasLargeValue = _batch.Owned.Keys is [var only] && Node.Memory.LargeValues.SizeOf(only.Name) > 0;
-        if ((_reads || hasLargeValue) && ConditionalChange.MaySkipRead(_batch.Owned, PreferenceList, Owner.IsHealthy(PreferenceList)))
+        var wantsCheck = _reads || hasLargeValue;
+        if (wantsCheck && ConditionalChange.MaySkipRead(_batch.Owned, PreferenceList, Owner.IsHealthy(PreferenceList)))
             _batch.Owned.SkipRead();
         if (_reads && !_batch.IsConditional) Read();
         else Write();

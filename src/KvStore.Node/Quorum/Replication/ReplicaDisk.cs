@@ -350,9 +350,10 @@ internal sealed class ReplicaDisk(ReplicaContext context, PartitionId partition,
 
     private IEnumerable<StorageProtocol.DataWrite> WritesOf(BucketKey name, PageBatch pages)
     {
-        foreach (var (under, from, end) in pages.DeletedRanges) yield return new(Page(under, from), Value: null, Page(under, end));
+        foreach (var (under, from, end) in pages.DeletedRanges)
+            yield return new(Page(under, from), Value: null, Page(under, end));
         if (pages.BeginsStaging is { } staged)
-            yield return new(DataKeys.StagingMark(partition, name), staged == name.Key ? ReadOnlyMemory<byte>.Empty : staged.Memory);
+            yield return new(DataKeys.StagingMark(partition, name), staged == name.Key ? [] : staged.Span.ToArray());
         if (pages.EndsStaging) yield return new(DataKeys.StagingMark(partition, name), Value: null);
         foreach (var (under, page, bytes) in pages.Pages)
             yield return new(Page(under, page), bytes is null ? default(ReadOnlyMemory<byte>?) : bytes);
