@@ -45,7 +45,7 @@ internal static class RingSubcommands
                 if (isMember || !NodeProcess.IsRunning(waiting)) continue;
                 HttpVerb.Remark(
                     $"node {waiting.Index} runs and is not a member. If it asks to join, that is staged again within seconds. "
-                    + $"{Installation.Kv} play kill {waiting.Index} stops it.");
+                    + $"{Installation.Kv} play stop {waiting.Index} stops it.");
             }
             return HttpVerb.Say(context, answer, _ => "nothing is staged any more");
         }

@@ -46,7 +46,10 @@ public sealed class LimitedNode : NodeFixture
     public Task<string?> Restore(string bucket, string key, string value) =>
         Send(HttpMethod.Post, $"/v1/restore/keys?bucket={bucket}", Batch(bucket, key, value));
 
-    public static byte[] Batch(string bucket, string key, string value) => RestoreCodec.Encode(new RestoreBatch(
-        [new RestoredKey(Key.Of(key), [new(Encoding.ASCII.GetBytes(value))], Version: bucket == "strong" ? 1u : 0u)],
-        Replaces: true));
+    public static byte[] Batch(string bucket, string key, string value)
+    {
+        var name = Key.Create(Encoding.Latin1.GetBytes(key));
+        var restored = new RestoredKey(name, [new(Encoding.ASCII.GetBytes(value))], Version: bucket == "strong" ? 1u : 0u);
+        return RestoreCodec.Encode(new RestoreBatch([restored], Replaces: true));
+    }
 }

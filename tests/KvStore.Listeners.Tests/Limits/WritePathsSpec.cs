@@ -1,4 +1,5 @@
 using System.Text;
+using System.Web;
 using KvStore.Commands;
 using KvStore.Commands.Codecs;
 using KvStore.Core.Calls;
@@ -24,6 +25,10 @@ public sealed class WritePathsSpec(LimitedNode node) : IClassFixture<LimitedNode
 
     public static TheoryData<string, string> UserBuckets =>
         Matrix(("default", [.. StringPaths, .. MemberPaths]), ("strong", [.. StringPaths, .. MemberPaths]));
+
+    public static TheoryData<string, string> AllPaths => Matrix(
+        ("default", [.. StringPaths, .. MemberPaths, "import", "restore"]),
+        ("strong", [.. StringPaths, .. MemberPaths, "import", "restore"]));
 
     public static TheoryData<string, string> InternalBuckets =>
         Matrix(("kv.functions", [.. StringPaths, .. MemberPaths, "import"]), ("kv.restore", ["SET", "HSET", "import"]));
@@ -67,6 +72,16 @@ public sealed class WritePathsSpec(LimitedNode node) : IClassFixture<LimitedNode
     {
         Assert.Contains("reserved", await Write(path, bucket, "new", length: 1), StringComparison.Ordinal);
         Assert.Equal(":0\r\n", node.Redis(bucket, ["EXISTS", "new"]));
+    }
+
+    /// <summary>Listings, exports and restores leave out such a key, so it would be lost.</summary>
+    [Theory]
+    [MemberData(nameof(AllPaths))]
+    public async Task A_client_cannot_write_a_key_whose_name_is_reserved_for_renames(string bucket, string path)
+    {
+        var key = $"\u00ff\u00fe\u00fdkv.rename.{path.Replace(' ', '-')}";
+        Assert.Contains("reserved", await Write(path, bucket, key, length: 1), StringComparison.Ordinal);
+        Assert.Equal(":0\r\n", node.Redis(bucket, ["EXISTS", key]));
     }
 
     [Theory]
@@ -114,7 +129,9 @@ public sealed class WritePathsSpec(LimitedNode node) : IClassFixture<LimitedNode
     private async Task<string?> Write(string path, string bucket, string key, int length)
     {
         var value = new string('v', length);
-        var (name, bytes) = (new BucketKey(BucketName.Create(bucket), Key.Of(key)), Encoding.ASCII.GetBytes(value));
+        var bytes = Encoding.ASCII.GetBytes(value);
+        var name = new BucketKey(BucketName.Create(bucket), Key.Create(Encoding.Latin1.GetBytes(key)));
+        var inUrl = HttpUtility.UrlEncode(key, Encoding.Latin1);
         return path switch
         {
             "SET" or "SETNX" or "MSET" or "KV.PUT" or "RPUSH" or "SADD" => Redis([path, key, value]),
@@ -124,9 +141,9 @@ public sealed class WritePathsSpec(LimitedNode node) : IClassFixture<LimitedNode
             "MULTI" => Redis(["MULTI"], ["SET", key, value], ["EXEC"]),
             "EVAL" => Redis(["EVAL", $"return redis.call('SET', KEYS[1], string.rep('v', {length}))", "1", key]),
             "RESTORE" => Redis(["RESTORE", key, "0", await Dump(value)]),
-            "HTTP" => await node.Send(HttpMethod.Put, $"/v1/buckets/{bucket}/keys/{key}", bytes),
-            "HTTP conditional" => await node.Send(HttpMethod.Put, $"/v1/buckets/{bucket}/keys/{key}", bytes, ifAbsent: true),
-            "HTTP field" => await node.Send(HttpMethod.Put, $"/v1/buckets/{bucket}/hashes/{key}?field=f", bytes),
+            "HTTP" => await node.Send(HttpMethod.Put, $"/v1/buckets/{bucket}/keys/{inUrl}", bytes),
+            "HTTP conditional" => await node.Send(HttpMethod.Put, $"/v1/buckets/{bucket}/keys/{inUrl}", bytes, ifAbsent: true),
+            "HTTP field" => await node.Send(HttpMethod.Put, $"/v1/buckets/{bucket}/hashes/{inUrl}?field=f", bytes),
             "coordinator write" when bucket == "strong" => await Ask(node.Gateway.Strong(name, new StrongOperation.Put(bytes))),
             "coordinator write" => await Ask(node.Gateway.Put(name, bytes)),
             "coordinator command" => await Run(name, InvocationCodec.Encode(new Invocation("SET", [name.Key.Memory, bytes]))),

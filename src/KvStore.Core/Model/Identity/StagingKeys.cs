@@ -9,6 +9,9 @@ namespace KvStore.Core.Identity;
 /// </summary>
 internal static class StagingKeys
 {
+    /// <summary>The reason why a client cannot write such a key, which exports and restores would lose.</summary>
+    public const string Refusal = "keys that begin with the bytes FF FE FD and kv.rename are reserved for internal use";
+
     /// <summary>No text begins with these bytes.</summary>
     private static readonly byte[] Prefix = [0xFF, 0xFE, 0xFD, .. "kv.rename"u8];
 

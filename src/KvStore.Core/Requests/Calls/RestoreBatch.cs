@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
 using KvStore.Core.Buckets;
 using KvStore.Core.Clocks;
+using KvStore.Core.Identity;
 
 namespace KvStore.Core.Calls;
 
@@ -63,6 +64,7 @@ internal sealed record RestoreBatch(ImmutableArray<RestoredKey> Keys, bool Repla
         {
             if ((key.Version > 0) != bucket.IsStrong || (key.Values.Length > 1 && bucket.Policy != BucketPolicy.Siblings))
                 return $"The keys are from a bucket with another policy than '{bucket.Name}' has.";
+            if (StagingKeys.Contains(key.Key.Span)) return $"A key cannot be written: {StagingKeys.Refusal}.";
             if (key.LargestValue > maxValueBytes)
                 return $"A value has more than {maxValueBytes} bytes, the most that can be stored.";
         }

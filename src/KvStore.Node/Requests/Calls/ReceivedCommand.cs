@@ -28,6 +28,8 @@ internal sealed class ReceivedCommand(ParsedCommand command, Invocation invocati
         "TRYAGAIN",
         "the key is being restored or imported; nothing was changed, try again. After an interruption, finish it or DEL the key");
 
+    private static readonly Reply.Error StagingName = new("ERR", $"{StagingKeys.Refusal}; nothing was changed. Use another key.");
+
     private static readonly Func<TimeSpan>? ProcessorTime = ThreadClock.IsSupported ? ThreadClock.Read : null;
 
     private LeaderGate? _gate;
@@ -66,6 +68,10 @@ internal sealed class ReceivedCommand(ParsedCommand command, Invocation invocati
 
     /// <summary>A command that was admitted as small gets its ticket when it first needs memory.</summary>
     private LeaderTicket Ticket => _ticket ??= new LeaderTicket(_gate!, deadline);
+
+    private bool IsOfRename => command is Transaction all
+        ? all.Commands.Any(static step => step.Invocation.Name == CollectionPiece.Writer)
+        : Name == CollectionPiece.Writer;
 
     public static Reply.Error FullError(string reason) => new(BadRequestCodec.FullCode, BadRequestCodec.FullWords + reason);
 
@@ -162,6 +168,15 @@ internal sealed class ReceivedCommand(ParsedCommand command, Invocation invocati
         ? all.Commands.Any() && all.Commands.All(static step => OnlyDeletes(step.Command, step.Invocation.Name))
         : name is "DEL" or "UNLINK";
 
+    private static bool StoresStagingKey(ReadOnlySpan<BucketKey> names, ReadOnlySpan<KeyValue?> changes)
+    {
+        for (var i = 0; i < names.Length; i++)
+        {
+            if (StagingKeys.Contains(names[i].Key.Span) && changes[i] is { Exists: true }) return true;
+        }
+        return false;
+    }
+
     private CommandResult Evaluate(ReadOnlySpan<BucketKey> names, Span<KeyValue?> values, CommandContext at, int evaluation)
     {
         ReleaseMemory();
@@ -184,6 +199,11 @@ internal sealed class ReceivedCommand(ParsedCommand command, Invocation invocati
         var result = command is KeyCommand one && !at.RecordsChanges
             ? ResultOf(Run(one, ref values[0], at))
             : RunTogether(names, values, at, evaluation);
+        if (StoresStagingKey(names, values) && !IsOfRename)
+        {
+            values.Clear();
+            return Encoded(ResultOf(StagingName));
+        }
         if (sizes is not null && WhyFull(names, sizes, values) is { } full && result.MissingKeys.IsDefaultOrEmpty)
         {
             values.Clear();

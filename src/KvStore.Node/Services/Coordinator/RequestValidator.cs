@@ -27,6 +27,8 @@ internal sealed class RequestValidator(RequestContext context, RequestCapacity s
     private const string OldClient =
         "This client is too old for the cluster. Nothing was done. Update the package KvStore.Client to 0.5.0 or later.";
 
+    private const string StagingName = $"The key cannot be written: {StagingKeys.Refusal}. Nothing was done. Use another key.";
+
     /// <summary>Returns null after it has refused the request.</summary>
     public RequestTarget? Validate(in RequestEnvelope envelope) => envelope.Request switch
     {
@@ -53,6 +55,7 @@ internal sealed class RequestValidator(RequestContext context, RequestCapacity s
     private RequestTarget? ValidatePut(in RequestEnvelope envelope, ClientProtocol.Put put)
     {
         if (put.Key.Bucket.IsReserved) return Refused(envelope, InternalBuckets.Refusal(put.Key.Bucket));
+        if (StagingKeys.Contains(put.Key.Key.Span)) return Refused(envelope, StagingName);
         var target = FindTarget(envelope, expectsStrong: false, put.Quorum);
         if (target is null) return null;
         if (ProblemOf(put.Value) is { } problem) return Refused(envelope, problem);
@@ -67,6 +70,8 @@ internal sealed class RequestValidator(RequestContext context, RequestCapacity s
     {
         if (request.Key.Bucket.IsReserved && request.Command is not StrongOperation.Get)
             return Refused(envelope, InternalBuckets.Refusal(request.Key.Bucket));
+        if (request.Command is not StrongOperation.Get && StagingKeys.Contains(request.Key.Key.Span))
+            return Refused(envelope, StagingName);
         var target = FindTarget(envelope, expectsStrong: true, asked: null);
         if (target is null) return null;
         return ProblemOf(request.Command.NewData) is { } problem ? Refused(envelope, problem) : target;
