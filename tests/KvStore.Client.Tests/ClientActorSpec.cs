@@ -164,6 +164,43 @@ public sealed class ClientActorSpec : TestKit, IAsyncLifetime
     }
 
     [Fact]
+    public async Task A_late_reply_to_a_repeated_request_for_a_fresh_ring_does_not_answer_the_next()
+    {
+        await using var silentContact = new ScriptedNode();
+        var client = Sys.ActorOf(ClientActor.Props(Options, [Address.Parse($"akka.tcp://kv@{silentContact.HostAndPort}")]));
+        var node = _nodes[0];
+        var ring = Rings.Of(1, [node.HostAndPort]);
+        client.Tell(new ClientProtocol.RingReply(ring));
+        using var repeated = new ManualResetEventSlim();
+        using var nextQuestion = new ManualResetEventSlim();
+        var isHeld = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        var asked = 0;
+        node.Ring = ring;
+        node.ServesRing = ask => ask.Equals(new ClientProtocol.GetRing(RingEpoch.None)) && Serves();
+
+        var first = client.Call<ClientActor.RingKnown>(ClientActor.AskRing.Instance, Options.RequestTimeout);
+        client.Tell(RingFollower.LookForRing.Instance);
+        client.Tell(RingFollower.LookForRing.Instance);
+        repeated.Set();
+        await Task.WhenAll(first, isHeld.Task);
+        node.Ring = Rings.Later(ring);
+        var next = client.Call<ClientActor.RingKnown>(ClientActor.AskRing.Instance, Options.RequestTimeout);
+        nextQuestion.Set();
+
+        Assert.Equal(Rings.Later(ring).Epoch, (await next).Ring.Epoch);
+
+        // The first question's own two requests are answered. The reply to their repetition is held back.
+        bool Serves()
+        {
+            repeated.Wait();
+            if (++asked < 3) return true;
+            isHeld.TrySetResult();
+            nextQuestion.Wait();
+            return true;
+        }
+    }
+
+    [Fact]
     public async Task After_a_bucket_change_the_client_does_not_rely_on_an_older_ring()
     {
         var (ring, client) = Connected();

@@ -16,8 +16,8 @@ public sealed partial class MetricsDocumentSpec
         Assert.Equal(made.Order(StringComparer.Ordinal), told.Order(StringComparer.Ordinal));
     }
 
-    /// <summary>Excludes bucket names.</summary>
-    [GeneratedRegex(@"(?<!BucketName\.Create\()""(kv\.[a-z]+[a-z_.]*)""")]
+    /// <summary>Excludes bucket names, and the UTF-8 literals of reserved keys.</summary>
+    [GeneratedRegex(@"(?<!BucketName\.Create\()""(kv\.[a-z]+[a-z_.]*)""(?!u8)")]
     private static partial Regex Instrument();
 
     [GeneratedRegex(@"^\| `(kv_[a-z_]+)` \|")]

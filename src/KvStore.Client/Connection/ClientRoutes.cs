@@ -58,8 +58,8 @@ internal sealed class ClientRoutes(
             + $"{failed.Address.Port}: {failed.Failure!.TrimEnd('.')}.{ofContact}";
     }
 
-    /// <summary>Requests the ring from every contact point.</summary>
-    public void AskContacts(ClientProtocol.GetRing ask)
+    /// <summary>Requests the ring from every contact point, and returns their addresses.</summary>
+    public IReadOnlyList<Address> AskContacts(ClientProtocol.GetRing ask)
     {
         var addresses = local is { Ready.IsCompleted: false } ? [.. contacts.Union(local.Peers())] : contacts;
         foreach (var gone in _contacts.Keys.Except(addresses).ToList())
@@ -72,6 +72,7 @@ internal sealed class ClientRoutes(
             if (!_contacts.TryGetValue(address, out var contact)) _contacts[address] = contact = ToContact(address);
             contact.Send(ask);
         }
+        return addresses;
     }
 
     /// <summary>The member may have moved, and all others too. The contact points are resolved at each new connection.</summary>

@@ -105,8 +105,8 @@ internal sealed class RingFollower(
         if (_askRing.Count == 0) timers.Cancel(AskRing.Instance);
         var ask = new ClientProtocol.GetRing(_members is null || _askRing.Count > 0 ? RingEpoch.None : _members.Ring.Epoch);
         var round = _round++;
-        if (AnyMember(round) is { } member && round % OfContacts != 0) member.Send(ask);
-        else routes.AskContacts(ask);
+        if (AnyMember(round) is { } member && round % OfContacts != 0) AskMember(member, ask);
+        else AskContacts(ask);
         var needsTime = local is null && now - _lastRingAt >= ClusterClock.RefreshAfter;
         if (needsTime) AskMemberForRing();
         if (!_seeksMember && !UsesContactPoints) return;
@@ -117,6 +117,9 @@ internal sealed class RingFollower(
     /// <summary>Call it when a connection is lost, or cannot be opened.</summary>
     public void OnUnreachable(NodeRoute route)
     {
+        // These replies will never come, and the next ones must not be discarded in their place.
+        _owing.RemoveAll(route.Address.Equals);
+        _owingEarlier.RemoveAll(route.Address.Equals);
         if (HasRing) routes.OnUnreachable(route, Ring.Epoch);
         var needsContacts = UsesContactPoints || (_seeksMember && routes.HaveAllFailed);
         if (needsContacts) routes.Fallback!.ConnectToContacts();
@@ -184,9 +187,22 @@ internal sealed class RingFollower(
     /// <summary>Requests the ring even if it has not changed.</summary>
     private void AskMemberForRing()
     {
-        if (AnyMember(_round++) is not { } member) return;
-        member.Send(new ClientProtocol.GetRing(RingEpoch.None));
-        if (_owing.Count < MaxOwing) _owing.Add(member.Address);
+        if (AnyMember(_round++) is { } member) AskMember(member, new ClientProtocol.GetRing(RingEpoch.None));
+    }
+
+    private void AskMember(NodeRoute member, ClientProtocol.GetRing ask)
+    {
+        member.Send(ask);
+        var isAlwaysAnswered = ask.Known == RingEpoch.None;
+        if (isAlwaysAnswered && _owing.Count < MaxOwing) _owing.Add(member.Address);
+    }
+
+    private void AskContacts(ClientProtocol.GetRing ask)
+    {
+        var asked = routes.AskContacts(ask);
+
+        // A contact point owes one reply at most, because nothing tells the client when its requests are lost.
+        if (HasRing && _askRing.Count > 0) _owing.AddRange([.. asked.Except(_owing)]);
     }
 
     /// <summary>

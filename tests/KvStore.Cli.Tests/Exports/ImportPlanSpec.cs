@@ -41,17 +41,17 @@ public sealed class ImportPlanSpec
         using var progress = new ProgressLine();
         var plan = new ImportPlan(
             new MemoryStream(Utf8($"{Header}locks,akka-persistence-journal,1\nlocks,a,2\n")),
-            Usual with { Filter = new KeySelection(["locks", "db3"], []) }, Target);
+            Usual with { Filter = new KeySelection(["locks", "default"], []) }, Target);
         var notes = string.Join('\n', plan.Check(progress, Assert.Fail, default).Notes);
         Assert.Equal("a=2", Pairs(Assert.Single(plan.Entries(now: 0)).Rows));
         Assert.Contains("events are not in an export", notes, StringComparison.Ordinal);
-        Assert.Contains("no key of bucket 'db3'", notes, StringComparison.Ordinal);
+        Assert.Contains("no key of bucket 'default'", notes, StringComparison.Ordinal);
         Assert.DoesNotContain("'locks'", notes, StringComparison.Ordinal);
     }
 
     [Fact]
     public void A_selected_bucket_that_exists_nowhere_is_a_mistake() =>
-        new TestImport(Utf8($"{Header}locks,a,2\n"), Usual with { Filter = new KeySelection(["locks", "crats"], []) })
+        new TestImport(Utf8($"{Header}db1,a,2\n"), Usual with { Filter = new KeySelection(["db1", "crats"], []) })
             .AssertMistake("Neither the file nor the cluster has the bucket 'crats'");
 
     [Fact]

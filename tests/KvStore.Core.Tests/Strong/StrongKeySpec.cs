@@ -128,9 +128,13 @@ public sealed class StrongKeySpec
         Assert.Equal((ulong)later + 1, _rows.Get("k").Version);
     }
 
-    [Fact]
-    public void Neither_a_request_nor_a_sweep_loads_more_than_its_limit()
+    /// <summary>Release 0.5.0 has stored large strings in their records. A sweep does not read one in a row of its own.</summary>
+    [Theory]
+    [InlineData(int.MaxValue, 2)]
+    [InlineData(1, 17)]
+    public void Neither_a_request_nor_a_sweep_loads_more_than_its_limit(int largeStringBytes, int swept)
     {
+        _rows.Options = new LogOptions { LargeStringBytes = largeStringBytes };
         string[] names = [.. Enumerable.Range(0, 17).Select(number => $"k{number}")];
         var put = new StrongOperation.Put(new byte[4 << 20]) { ExpiresAt = _rows.Wall + 1 };
         foreach (var name in names) _rows.Do(name, put);
@@ -138,8 +142,8 @@ public sealed class StrongKeySpec
 
         _rows.Wall += 2;
         _rows.Run(StrongSweep.Instance);
-        Assert.Equal(2, _rows.Written.Count(write => _rows.Bucket.Records().Contains(write.Key)));
-        Assert.Equal(_rows.Wall, _rows.Agenda.DueAt);
+        Assert.Equal(swept, _rows.Written.Count(write => _rows.Bucket.Records().Contains(write.Key)));
+        Assert.Equal(swept < names.Length, _rows.Agenda.DueAt == _rows.Wall);
     }
 
     [Fact]

@@ -28,6 +28,8 @@ internal sealed class StrongRows
     /// <summary>The changes of the last batch.</summary>
     public RowWrite[] Written { get; private set; } = [];
 
+    public LogOptions Options { get; set; } = new();
+
     public BucketRows Bucket => new(Ring.Buckets.Find(LogWorld.Bucket.Name)!);
 
     public IEnumerable<Row> PagesUnder(string name)
@@ -42,7 +44,7 @@ internal sealed class StrongRows
     {
         var time = new ReplicaTime(default, Wall) { Majority = Majority };
         var view = new LogView(Ring, Ring.PartitionOf(LogWorld.KeyOf("a")), time, 1, _ => true);
-        var batch = new BatchContext(new RowDraft(Disk), view, Agenda, new LogOptions());
+        var batch = new BatchContext(new RowDraft(Disk), view, Agenda, Options);
         var results = calls
             .Select(call =>
                 call.Function.Run(batch, call.Identity ?? new CallIdentity(new RequestId(9, ++_sequence), _sequence - 1)))

@@ -7,6 +7,7 @@ using KvStore.Core.Buckets;
 using KvStore.Core.Causality;
 using KvStore.Core.Cells;
 using KvStore.Core.Identity;
+using KvStore.Core.Replication;
 
 namespace KvStore.Core.Transactions;
 

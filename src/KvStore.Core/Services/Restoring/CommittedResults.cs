@@ -2,6 +2,7 @@ using KvStore.Core.AntiEntropy;
 using KvStore.Core.Causality;
 using KvStore.Core.Cells;
 using KvStore.Core.Identity;
+using KvStore.Core.Replication;
 using KvStore.Core.Transactions;
 
 namespace KvStore.Core.Restoring;

@@ -1,7 +1,8 @@
 using KvStore.Core.AntiEntropy;
+using KvStore.Core.Cells;
 using KvStore.Core.Identity;
 
-namespace KvStore.Core.Cells;
+namespace KvStore.Core.Replication;
 
 /// <summary>The renames among the states of one write. They make the merge of one key depend on another. Immutable.</summary>
 internal sealed class RenameSet
