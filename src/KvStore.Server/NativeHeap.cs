@@ -5,7 +5,7 @@ namespace KvStore.Server;
 
 /// <summary>
 /// Makes glibc's allocator return freed memory (mallopt(3)). The engine allocates its memtables and cached blocks there. By
-/// default, each of many arenas keeps the peak of what its threads have used, which can exceed the node's budget.
+/// default, each of many arenas keeps the peak of what its threads have used, so a node under steady load keeps growing.
 /// </summary>
 internal static partial class NativeHeap
 {

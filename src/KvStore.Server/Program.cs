@@ -66,8 +66,8 @@ internal static class Program
             {
                 ProcessMemory.LimitHeap(node.Memory.HeapBytes(node.Storage));
                 new HeapTrimmer(GC.GetGCMemoryInfo().TotalAvailableMemoryBytes).Start();
-                NativeHeap.LimitRetention();
             }
+            NativeHeap.LimitRetention();
             node = node.Under(FolderOf(arguments.ConfigFile));
             var startup = new NodeStartup(NodeId.Read(RandomNumberGenerator.GetBytes(NodeId.Size)))
             {
