@@ -79,6 +79,18 @@ public sealed class LatchTableSpec
     }
 
     [Fact]
+    public void A_forgotten_node_gets_the_grants_that_it_awaits()
+    {
+        Assert.NotNull(_table.AddLone([A], new Holder(), TimeSpan.Zero));
+        _table.OnAnnounced(Other, new LatchAnnouncement(1, [A]), TimeSpan.Zero);
+        Assert.Empty(_table.TakeGrants(Other));
+
+        _table.Forget(Other);
+
+        Assert.Equal(1UL, Assert.Single(_table.TakeGrants(Other)));
+    }
+
+    [Fact]
     public void A_claim_that_is_never_granted_runs_when_it_expires()
     {
         _table.AddRun([A], new Holder(), TimeSpan.Zero);

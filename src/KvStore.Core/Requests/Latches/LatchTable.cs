@@ -223,7 +223,12 @@ internal sealed class LatchTable(NodeId self)
     public void Forget(NodeId node)
     {
         foreach (var stamp in _announced.Keys) OnGranted(node, stamp);
-        foreach (var claim in _received.Values.Where(claim => claim.Node == node).ToList()) End(claim);
+        foreach (var claim in _received.Values.Where(claim => claim.Node == node).ToList())
+        {
+            // A node that was only paused would await this grant until the claim expires, and younger claims would wait too.
+            if (claim.State != Phase.Granted) Notify(claim);
+            End(claim);
+        }
     }
 
     /// <summary>Ends the expired claims, after granting those that wait. Call it often while runs exist.</summary>
