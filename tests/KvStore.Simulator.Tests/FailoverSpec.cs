@@ -1,5 +1,6 @@
 using Akka.Actor;
 using KvStore.Core.Calls;
+using KvStore.Core.Coordination;
 using KvStore.Core.Health;
 using KvStore.Core.Identity;
 using KvStore.Core.Placement;
@@ -120,6 +121,35 @@ public sealed class FailoverSpec : IDisposable
         await _cluster.Start(C);
 
         Assert.NotEqual(A, IndexOf((await PromisedBy(C, key)).Leader));
+    });
+
+    /// <summary>A discards a change that C may have, so only C can prove that it had no effect.</summary>
+    [Fact]
+    public void A_repeated_command_waits_for_the_proof_of_a_paused_primary() => Run(async () =>
+    {
+        var key = KeyOfA();
+        (await _client.Run(A, key, "INCR")).Done();
+        Inflict(Fault.CannotSend);
+        var increment = _client.Run(A, key, "INCR");
+        Assert.Equal(["2"], (await _client.Run(B, key, "INCR")).Done());
+
+        _cluster.Machine(C).Pause();
+        _cluster.HealAll();
+        await Wait(2.5);
+        _cluster.Machine(C).Resume();
+
+        Assert.Equal(["3"], (await increment).Done());
+    });
+
+    [Fact]
+    public void A_write_that_waits_for_an_election_until_its_deadline_reports_a_timeout() => Run(async () =>
+    {
+        for (var node = A; node <= C; node++) _cluster.Machine(node).SyncDelay = TimeSpan.FromSeconds(3);
+        var put = new ClientProtocol.Put(new RequestId(99, 1), KeyOfA(), "1"u8.ToArray(), TimeSpan.FromSeconds(1));
+
+        var done = await _cluster.Coordinator(A)!.Ask<ClientProtocol.PutDone>(put, Timeout.InfiniteTimeSpan);
+
+        Assert.Equal((RequestResult.NotDone, PutReason.Timeout), (done.Result, done.Reason));
     });
 
     [Fact]

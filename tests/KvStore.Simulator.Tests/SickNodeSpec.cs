@@ -62,23 +62,32 @@ public sealed class SickNodeSpec
     [InlineData(1)]
     [InlineData(2)]
     [InlineData(3)]
-    public void Nodes_that_pause_in_turn_leave_no_outcome_unknown(int seed) =>
-        Run(nodes: 3, seed, settings: "", async (world, cluster, load) =>
+    public void Nodes_that_pause_at_random_leave_no_outcome_unknown(int seed) => AssertOutcomesAreKnown(seed, (world, cluster) =>
+        Task.WhenAll(Enumerable.Range(0, 3).Select(async node =>
         {
-            await load.RunUntil(world.Delay(2 * Second), [0, 1, 2]);
-            await load.RunUntil(Task.WhenAll(Enumerable.Range(0, 3).Select(PauseOften)), [0, 1, 2]);
-            await load.Check();
-            Assert.Empty(load.Violations);
-            var unknown = load.History.Where(attempt => attempt.Result == RequestResult.Unknown).ToList();
-            Assert.True(unknown.Count == 0, $"{unknown.Count} of {load.History.Count}: {string.Join('\n', unknown.Take(12))}");
-
-            async Task PauseOften(int node)
+            for (var i = 0; i < 4; i++)
             {
-                for (var i = 0; i < 4; i++)
-                {
-                    await world.Delay(world.Random.Between(Second / 2, 6 * Second));
-                    await Sickness.Named("frozen").Inflict(world, cluster, node, world.Random.Between(Second / 3, Second));
-                }
+                await world.Delay(world.Random.Between(Second / 2, 6 * Second));
+                await Sickness.Named("frozen").Inflict(world, cluster, node, world.Random.Between(Second / 3, Second));
+            }
+        })));
+
+    /// <summary>The pauses outlast the timeout of a replica, so a leader discards its proposals, and can prove nothing.</summary>
+    [Theory]
+    [Trait("Run", "Release")]
+    [InlineData(1)]
+    [InlineData(2)]
+    [InlineData(3)]
+    [InlineData(4)]
+    [InlineData(5)]
+    [InlineData(6)]
+    public void Nodes_that_pause_in_turn_for_two_seconds_leave_no_outcome_unknown(int seed) =>
+        AssertOutcomesAreKnown(seed, async (world, cluster) =>
+        {
+            for (var turn = 0; turn < 6; turn++)
+            {
+                await world.Delay(world.Random.Between(Second / 100, 1.5 * Second));
+                await Sickness.Named("frozen").Inflict(world, cluster, turn % 3, 2 * Second);
             }
         });
 
@@ -98,6 +107,17 @@ public sealed class SickNodeSpec
     {
         foreach (var seed in LongForm.Seeds(96)) FailOverFalsely(seed);
     }
+
+    private static void AssertOutcomesAreKnown(int seed, Func<World, SimulatedCluster, Task> faults) =>
+        Run(nodes: 3, seed, settings: "", async (world, cluster, load) =>
+        {
+            await load.RunUntil(world.Delay(2 * Second), [0, 1, 2]);
+            await load.RunUntil(faults(world, cluster), [0, 1, 2]);
+            await load.Check();
+            Assert.Empty(load.Violations);
+            var unknown = load.History.Where(attempt => attempt.Result == RequestResult.Unknown).ToList();
+            Assert.True(unknown.Count == 0, $"{unknown.Count} of {load.History.Count}: {string.Join('\n', unknown.Take(12))}");
+        });
 
     private static void Serve(string fault, int nodes, int seed) => Run(nodes, seed, "", async (world, cluster, load) =>
     {

@@ -322,6 +322,31 @@ public sealed class PartitionRouteSpec
     }
 
     [Fact]
+    public void An_interrupted_call_waits_for_a_leader_while_the_candidates_decline_but_are_reachable()
+    {
+        var call = InFlightAtA();
+        Fail(call, AttemptFailure.Interrupted);
+        foreach (var candidate in new[] { A, B, C }) Result(candidate, candidate, new ElectionResult(Candidacy.Declined));
+        Tick(PartitionRoute.ReconnectGrace.TotalSeconds);
+        Assert.Equal((0, true), (_effects.Count, _route.NeedsTick));
+
+        Tick(seconds: 1);
+        Assert.Equal([A], Candidates());
+        Leads(new Term(2, A));
+        Assert.Equal([call], Sent());
+    }
+
+    [Fact]
+    public void An_interrupted_call_does_not_wait_on_a_side_without_a_majority()
+    {
+        var call = InFlightAtA();
+        _view = _view with { IsRoutable = Without(A, B) };
+        Fail(call, AttemptFailure.Interrupted);
+        Tick(PartitionRoute.ReconnectGrace.TotalSeconds);
+        Assert.Equal(new RouteEffect.NoLeader(call), Assert.Single(_effects));
+    }
+
+    [Fact]
     public void A_route_that_was_idle_since_an_outage_waits_for_a_reconnect_again()
     {
         _view = _view with { IsRoutable = Without(C) };

@@ -398,7 +398,11 @@ internal sealed class PartitionRoute
             if (call.IsAnsweredLate) continue;
 
             var isDue = isUsable && call.NotBefore <= view.Now;
-            var keepsWaiting = call.Deadline > view.Now && mayElect && !isDue;
+
+            // Candidates decline for a moment after a long pause. Only this route knows the leaders of the earlier attempts, so a
+            // repetition by the sender could not prove that they had no effect.
+            var awaitsLeader = mayElect || (call.MayHaveRun && view.ReachesMajority);
+            var keepsWaiting = call.Deadline > view.Now && awaitsLeader && !isDue;
             if (keepsWaiting)
             {
                 _waiting.Enqueue(call);
@@ -408,7 +412,7 @@ internal sealed class PartitionRoute
 
             // After its deadline, a call could overwrite what its client has written since.
             if (call.Deadline <= view.Now) effects.Add(new RouteEffect.Fail(call));
-            else if (!mayElect) effects.Add(new RouteEffect.NoLeader(call));
+            else if (!awaitsLeader) effects.Add(new RouteEffect.NoLeader(call));
             else Send(call, effects);
         }
     }

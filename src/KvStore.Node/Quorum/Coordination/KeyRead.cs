@@ -6,6 +6,7 @@ using KvStore.Core.Coordination;
 using KvStore.Core.Elections;
 using KvStore.Core.Identity;
 using KvStore.Core.Leaders;
+using KvStore.Core.PartitionLogs;
 using KvStore.Core.Placement;
 using KvStore.Core.Routing;
 using KvStore.Node.Actors;
@@ -60,6 +61,10 @@ internal sealed class KeyRead(
 
     private Quorum ReadQuorum => _isSloppy ? quorum : quorum.Strict;
 
+    /// <summary>The outcome is unknown without the proof, so the wait leaves only the time that the batch needs to run.</summary>
+    private TimeSpan PatienceForProof =>
+        Times.Longest(batch.Deadline - Node.Alarms.Now - Node.Timeouts.Replica, Node.Timeouts.Replica);
+
     public void Start(IActorRef self) => StartRead(self, ReadQuorum, AsksAll ? int.MaxValue : quorum.R, monotonic: false);
 
     public override bool OnMessage(object message)
@@ -109,7 +114,7 @@ internal sealed class KeyRead(
             return;
         }
         Stop();
-        var patience = _lacksProof ? Node.Timeouts.Replica : Node.Timeouts.SlowNode;
+        var patience = _lacksProof ? PatienceForProof : Node.Timeouts.SlowNode;
         Node.Alarms.Set(ref _lateReplies, patience + Node.AllowanceForAll(PreferenceList), Self);
     }
 

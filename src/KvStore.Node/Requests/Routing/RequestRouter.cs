@@ -183,7 +183,7 @@ internal sealed class RequestRouter(
                 break;
             case RouteEffect.Fail { Call: RoutedClientCall call }:
                 RecordFailure(call, now);
-                call.Reply(RoutedReplies.Failed(call));
+                call.Reply(RoutedReplies.Failed(call, views.Of(partition).ReachesMajority));
                 break;
             default:
                 throw new UnreachableException();

@@ -9,11 +9,15 @@ namespace KvStore.Node.Routing;
 internal static class RoutedReplies
 {
     /// <summary>Returns the reply to a call that gets no further attempt.</summary>
-    public static object Failed(RoutedClientCall call) => call.LastReply switch
+    public static object Failed(RoutedClientCall call, bool reachesMajority)
     {
-        ClientProtocol.PutDone { Refusal: Refusal.Busy or Refusal.NotReady } or ClientProtocol.CommandDone => call.LastReply,
-        _ => NoQuorum(call.Request, RequestResult.NotDone),
-    };
+        if (call.LastReply is ClientProtocol.PutDone { Refusal: Refusal.Busy or Refusal.NotReady } or ClientProtocol.CommandDone)
+            return call.LastReply;
+        var failure = NoQuorum(call.Request, RequestResult.NotDone);
+
+        // The election has taken too long. An error about unreachable replicas would send the operator to look for a failed node.
+        return reachesMajority && failure is ClientProtocol.PutDone put ? put with { Reason = PutReason.Timeout } : failure;
+    }
 
     /// <summary>Turns a refusal into an unknown outcome, because an earlier attempt may have taken effect.</summary>
     public static object AfterUnknown(ClientProtocol.IClientRequest request, object reply) => reply switch
