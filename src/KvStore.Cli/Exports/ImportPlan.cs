@@ -393,6 +393,7 @@ internal sealed class ImportPlan(Stream file, ImportOptions options, ImportTarge
         if (rows[^1].Refusal is { } refusal) return refusal;
         if (name.IsReserved || target.Bucket(name) is not { } bucket) return null;
         if (DenialOf(entry) is { } denial) return denial;
+        if (StagingKeys.Contains(rows[0].Key.Span)) return $"The key cannot be written: {StagingKeys.Refusal}.";
         if (rows[0].Type != ObjectType.Bytes) return RefusalOfObject(entry);
         if (entry.LargestValue is var bytes && bytes > target.MaxValueBytes)
             return $"A value has {bytes:N0} bytes, and the cluster's limit is {target.MaxValueBytes:N0}.";

@@ -1,5 +1,6 @@
 using System.Globalization;
 using KvStore.Commands.Expiries;
+using KvStore.Core.Buckets;
 using KvStore.Core.Identity;
 using KvStore.Listeners.Keys;
 using Microsoft.AspNetCore.Http;
@@ -33,6 +34,11 @@ internal sealed record ValueRequest(BucketKey Key, VersionOptions Options)
         if (!Find(request, bucketName, spaces, known).TryGet(out var found, out var problem)) return problem;
         if (!OptionsOf(query, found.Options, spaces.Gateway.Now).TryGet(out var options, out problem)) return problem;
         if (!isRead && !Preconditions.Read(request.Headers, options).TryGet(out options, out problem)) return problem;
+        var hasCondition = options.IsConditional || options.Expected is not null;
+        if (!options.Overwrites && !hasCondition && options.Bucket.Policy != BucketPolicy.Siblings)
+            return Problem.Wrong(
+                $"Bucket '{options.Bucket.Name}' keeps only the latest value, so overwrite=false would replace it. "
+                + "Nothing was done. To write only a new key, send If-None-Match: *.");
         return found with { Options = options };
     }
 
@@ -97,7 +103,7 @@ internal sealed record ValueRequest(BucketKey Key, VersionOptions Options)
             return Problem.Wrong("The parameters sloppy and strict cannot be used together. Nothing was done.");
         var isSloppy = sloppy == Flag.Yes || strict == Flag.No
             || (sloppy == Flag.None && strict == Flag.None && bucket.Quorum.Sloppy);
-        if (!RequestQuorum.Read(given, isSloppy, bucket.Quorum).TryGet(out var quorum, out problem)) return problem;
+        if (!RequestQuorum.Read(given, isSloppy, bucket).TryGet(out var quorum, out problem)) return problem;
 
         var expiresAt = 0L;
         if (query.TryGetValue("ttl", out var ttl)

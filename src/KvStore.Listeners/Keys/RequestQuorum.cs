@@ -1,3 +1,4 @@
+using KvStore.Core.Buckets;
 using KvStore.Core.Coordination;
 
 namespace KvStore.Listeners.Keys;
@@ -10,17 +11,24 @@ internal static class RequestQuorum
     /// <summary>Returns the bucket's quorum with the overrides applied.</summary>
     /// <param name="given">The overrides, by the names in <see cref="Numbers"/>. A null value was not a valid number.</param>
     /// <param name="sloppy">Whether fallbacks may replace primaries.</param>
-    /// <param name="bucket">The bucket's quorum.</param>
-    public static Outcome<Quorum> Read(IEnumerable<(string Name, long? Value)> given, bool sloppy, Quorum bucket)
+    /// <param name="bucket">The request's bucket.</param>
+    public static Outcome<Quorum> Read(IEnumerable<(string Name, long? Value)> given, bool sloppy, BucketDefinition bucket)
     {
+        var usual = bucket.Quorum;
         var numbers = new Dictionary<string, int>
         {
-            ["N"] = bucket.N, ["R"] = bucket.R, ["W"] = bucket.W, ["PR"] = bucket.PR, ["PW"] = bucket.PW, ["DW"] = bucket.DW,
+            ["N"] = usual.N, ["R"] = usual.R, ["W"] = usual.W, ["PR"] = usual.PR, ["PW"] = usual.PW, ["DW"] = usual.DW,
         };
         foreach (var (name, value) in given)
         {
             if (value is not (>= 0 and <= Quorum.MaxN))
                 return Problem.Wrong($"{name} is a number from 0 to {Quorum.MaxN}. Nothing was done.");
+
+            // The client would be told that more replicas have its write than the log has waited for.
+            if (bucket.IsStrong && name is "W" or "PW" or "DW" && value > usual.W)
+                return Problem.Wrong(
+                    $"A strong bucket confirms a write when {usual.W} replicas have it on disk. Nothing was done. "
+                    + $"Leave out {name}.");
             numbers[name] = (int)value;
         }
         return Quorum.TryCreate(

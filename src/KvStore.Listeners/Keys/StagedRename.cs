@@ -6,6 +6,7 @@ using KvStore.Core.Buckets;
 using KvStore.Core.Identity;
 using KvStore.Core.Placement;
 using KvStore.Core.Transactions;
+using KvStore.Node.Calls;
 
 namespace KvStore.Listeners.Keys;
 
@@ -37,6 +38,8 @@ internal sealed class StagedRename(KeyValueGateway gateway, Ring ring, BucketDef
     /// <summary>Returns null after a conflict, which has changed nothing.</summary>
     public async Task<Outcome<Reply>?> Run(CancellationToken cancelled)
     {
+        // The leader allows the last step to write such keys, so it would not refuse this destination.
+        if (StagingKeys.Contains(_destination.Span)) return ReceivedCommand.StagingName;
         if (PartitionOf(_source) == PartitionOf(_destination))
         {
             var whole = await new OpenTransaction(gateway).Run([PartOf(_source, [], rename)], cancelled);

@@ -109,6 +109,13 @@ public sealed class ForeignFilesSpec
     public void An_error_names_its_line(string file, string expected) => AssertMistake(expected, Utf8(file));
 
     [Fact]
+    public void A_key_whose_name_is_reserved_for_renames_is_refused_before_anything_is_written()
+    {
+        var import = new TestImport(Utf8("key,key_encoding,value\n//79a3YucmVuYW1lMQ==,base64,1\n"));
+        Assert.Contains("reserved", Assert.Single(import.Findings.Mistakes), StringComparison.Ordinal);
+    }
+
+    [Fact]
     public void One_damaged_byte_does_not_make_a_file_Windows_1252() =>
         AssertMistake("line 3: Some bytes are", [.. Utf8("key,value\na,é\nb,"), 0xFF]);
 

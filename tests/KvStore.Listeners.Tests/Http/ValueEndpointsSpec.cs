@@ -105,6 +105,22 @@ public sealed class ValueEndpointsSpec(HttpNode node) : IClassFixture<HttpNode>
         Assert.Equal(["b", "c"], Siblings((await node.Get("/v1/keys/again")).Body));
     }
 
+    [Theory]
+    [InlineData("lww")]
+    [InlineData("strong")]
+    public async Task A_bucket_without_siblings_refuses_a_write_that_asks_to_be_one(string policy)
+    {
+        Assert.Equal(200, (await node.Put($"/v1/buckets/only-{policy}?policy={policy}&n=1", "")).Status);
+        var key = $"/v1/buckets/only-{policy}/keys/k";
+        Assert.Equal(204, (await node.Put($"{key}?overwrite=false", "first", "If-None-Match: *")).Status);
+
+        var (status, message) = await Refusal($"{key}?overwrite=false");
+
+        Assert.Equal(400, status);
+        Assert.Contains("If-None-Match", message, StringComparison.Ordinal);
+        Assert.Equal((200, "first"), await Shown(key));
+    }
+
     [Fact]
     public async Task In_a_strong_bucket_a_write_is_done_only_where_its_condition_holds()
     {

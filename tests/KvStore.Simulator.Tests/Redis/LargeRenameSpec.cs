@@ -47,6 +47,19 @@ public sealed class LargeRenameSpec : IDisposable
         await AssertNoPageIsLeft();
     });
 
+    /// <summary>Listings and exports would leave the collection out.</summary>
+    [Theory]
+    [MemberData(nameof(Buckets))]
+    public void A_collection_is_not_renamed_to_a_name_that_is_reserved_for_copies(string bucket) => Run(bucket, async () =>
+    {
+        await Fill("from", InPieces);
+
+        var reply = await _client.Ask("RENAME from \u00ff\u00fe\u00fdkv.rename.mine");
+
+        Assert.Contains("reserved", $"{reply}", StringComparison.Ordinal);
+        await _client.Expect("HLEN from", $":{InPieces}");
+    });
+
     [Theory]
     [MemberData(nameof(Buckets))]
     public void Other_clients_see_one_of_the_two_keys_while_a_collection_is_copied(string bucket) => Run(bucket, async () =>

@@ -32,7 +32,7 @@ internal sealed class RedisConnection : IPipelinePort
     public void Send(params IEnumerable<string> commands)
     {
         foreach (var words in commands.Select(command => command.Split(' ')))
-            _socket.Send(Encoding.ASCII.GetBytes(
+            _socket.Send(Encoding.Latin1.GetBytes(
                 $"*{words.Length}\r\n{string.Concat(words.Select(word => $"${word.Length}\r\n{word}\r\n"))}"));
     }
 

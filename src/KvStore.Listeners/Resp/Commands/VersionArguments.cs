@@ -2,6 +2,7 @@ using System.Buffers.Text;
 using System.Text;
 using KvStore.Commands;
 using KvStore.Commands.Expiries;
+using KvStore.Core.Buckets;
 using KvStore.Core.Coordination;
 using KvStore.Core.Identity;
 using KvStore.Core.StrongCalls;
@@ -49,7 +50,7 @@ internal static class VersionArguments
         if (given.TryGetValue("BUCKET", out var text) && !BucketName.TryCreate(RespArguments.Text(text), out name, out var wrong))
             return Problem.Wrong($"{wrong} Nothing was done.");
         if (!spaces.Bucket(name).TryGet(out var bucket, out var problem)) return problem;
-        if (!ReadQuorum(given, bucket.Quorum).TryGet(out var quorum, out problem)) return problem;
+        if (!ReadQuorum(given, bucket).TryGet(out var quorum, out problem)) return problem;
         if (!ReadContext(given).TryGet(out var context, out problem)) return problem;
         var units = given.Keys.Where(keyword => Expiry.UnitOf(keyword) is not null).ToList();
         if (units.Count > 1) return Problem.Wrong($"{units[0]} and {units[1]} exclude each other. Nothing was done.");
@@ -82,14 +83,14 @@ internal static class VersionArguments
 
     private static bool IsOfQuorum(string keyword) => RequestQuorum.Numbers.Contains(keyword) || keyword is "SLOPPY" or "STRICT";
 
-    private static Outcome<Quorum> ReadQuorum(Dictionary<string, ReadOnlyMemory<byte>> given, Quorum bucket)
+    private static Outcome<Quorum> ReadQuorum(Dictionary<string, ReadOnlyMemory<byte>> given, BucketDefinition bucket)
     {
         if (given.ContainsKey("SLOPPY") && given.ContainsKey("STRICT"))
             return Problem.Wrong("SLOPPY and STRICT exclude each other. Nothing was done.");
         var numbers = given.Where(option => RequestQuorum.Numbers.Contains(option.Key))
             .Select(option => (option.Key, ArgumentParser.TryInteger(option.Value, out var value) ? value : default(long?)));
         return RequestQuorum.Read(
-            numbers, given.ContainsKey("SLOPPY") || (!given.ContainsKey("STRICT") && bucket.Sloppy), bucket);
+            numbers, given.ContainsKey("SLOPPY") || (!given.ContainsKey("STRICT") && bucket.Quorum.Sloppy), bucket);
     }
 
     private static Outcome<ReadOnlyMemory<byte>> ReadContext(Dictionary<string, ReadOnlyMemory<byte>> given)

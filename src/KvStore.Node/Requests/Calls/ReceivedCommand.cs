@@ -28,7 +28,7 @@ internal sealed class ReceivedCommand(ParsedCommand command, Invocation invocati
         "TRYAGAIN",
         "the key is being restored or imported; nothing was changed, try again. After an interruption, finish it or DEL the key");
 
-    private static readonly Reply.Error StagingName = new("ERR", $"{StagingKeys.Refusal}; nothing was changed. Use another key.");
+    public static readonly Reply.Error StagingName = new("ERR", $"{StagingKeys.Refusal}; nothing was changed. Use another key.");
 
     private static readonly Func<TimeSpan>? ProcessorTime = ThreadClock.IsSupported ? ThreadClock.Read : null;
 
