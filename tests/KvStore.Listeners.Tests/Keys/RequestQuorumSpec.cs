@@ -1,4 +1,5 @@
 using KvStore.Core.Buckets;
+using KvStore.Core.Coordination;
 using KvStore.Core.Identity;
 using KvStore.Listeners.Keys;
 
@@ -8,7 +9,7 @@ namespace KvStore.Listeners.Tests.Keys;
 public sealed class RequestQuorumSpec
 {
     private static readonly BucketDefinition Strong = new(
-        BucketName.Create("strong"), RingEpoch.None, BucketPolicy.Strong, Quorum.OfMajorities(3, sloppy: false), DefaultTtl: null);
+        BucketName.Create("locks"), RingEpoch.None, BucketPolicy.Strong, Quorum.OfMajorities(3, sloppy: false), DefaultTtl: null);
 
     [Theory]
     [InlineData("W")]
