@@ -38,7 +38,9 @@ internal sealed class S3Storage : IArchiveStorage, IDisposable
         var parts = location[BackupFolder.S3Scheme.Length..].Split('/', StringSplitOptions.RemoveEmptyEntries);
         if (parts.Length == 0 || parts.Any(part => part is "." or ".."))
             throw new BackupException($"{location} is not a place in a bucket. Nothing was changed. Use s3://BUCKET/PREFIX.");
-        (_bucket, _prefix, _cancelled) = (parts[0], string.Concat(parts.Skip(1).Select(part => $"{part}/")), cancelled);
+        _bucket = parts[0];
+        _prefix = string.Concat(parts.Skip(1).Select(part => $"{part}/"));
+        _cancelled = cancelled;
         Location = BackupFolder.S3Scheme + string.Join('/', parts);
         _newClient = region => credentials is null
             ? new AmazonS3Client(S3Settings.ConfigOf(endpoint, region))
@@ -94,8 +96,10 @@ internal sealed class S3Storage : IArchiveStorage, IDisposable
             if (response is null) return null;
             try
             {
-                while (Send(limit => response.ResponseStream.ReadAsync(buffer.Memory, limit).AsTask()) is > 0 and var read)
+                while (true)
                 {
+                    var read = Send(limit => response.ResponseStream.ReadAsync(buffer.Memory, limit).AsTask());
+                    if (read == 0) break;
                     receive(buffer.Memory.Span[..read]);
                     received += read;
                 }
@@ -104,7 +108,8 @@ internal sealed class S3Storage : IArchiveStorage, IDisposable
             catch (ArchiveUnavailableException) when (attempt < DownloadAttempts)
             {
                 // The SDK repeats a request only until its response begins.
-                (request.ByteRange, request.EtagToMatch) = (new ByteRange($"bytes={received}-"), response.ETag);
+                request.ByteRange = new ByteRange($"bytes={received}-");
+                request.EtagToMatch = response.ETag;
             }
         }
     }

@@ -23,7 +23,9 @@ public sealed class Bucket<T> : IBucket<T>
         if (options.TimeToLive <= TimeSpan.Zero || options.ConflictTimeout < TimeSpan.Zero)
             throw new ArgumentException(
                 "TimeToLive must be above zero, and ConflictTimeout must not be negative.", nameof(options));
-        (_client, _keys, _conflictTimeout) = (client, new TypedKeys<T>(client, name, options), options.ConflictTimeout);
+        _client = client;
+        _keys = new TypedKeys<T>(client, name, options);
+        _conflictTimeout = options.ConflictTimeout;
     }
 
     /// <inheritdoc/>

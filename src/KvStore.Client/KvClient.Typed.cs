@@ -49,7 +49,8 @@ public sealed partial class KvClient : IKvClient
     public Task<IKvLock?> TryAcquireLockAsync(
         string name, TimeSpan wait = default, LockOptions? options = null, CancellationToken cancellationToken = default)
     {
-        var (bucket, duration) = ((options ??= new LockOptions()).Bucket, options.Duration);
+        var bucket = (options ??= new LockOptions()).Bucket;
+        var duration = options.Duration;
         if (duration < TimeSpan.FromSeconds(1) || duration > TimeSpan.FromDays(1))
             throw new ArgumentException("A lock's Duration must be 1 second to 1 day. Nothing was sent.", nameof(options));
         var owner = $"{Environment.MachineName}/{Environment.ProcessId}/{NextRandom():x16}";
@@ -120,7 +121,8 @@ public sealed partial class KvClient : IKvClient
     /// <summary>A creation is refused while another change of the ring is being decided, so it is repeated.</summary>
     internal async Task EnsureBucket(BucketName name, BucketPolicy policy, CancellationToken cancelled)
     {
-        var (deadline, result) = (Now + ChangeTimeout, default(BucketResult));
+        var deadline = Now + ChangeTimeout;
+        var result = default(BucketResult);
         BucketDefinition? bucket;
         while ((bucket = await FindBucket(name, cancelled)) is null)
         {

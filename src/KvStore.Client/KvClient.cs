@@ -72,8 +72,12 @@ public sealed partial class KvClient : IAsyncDisposable, IDisposable
         ActorSystem system, bool ownsSystem, KvClientOptions options, IReadOnlyList<Address> contacts,
         InProcessNode? local = null)
     {
-        (_system, _ownsSystem, _options, _isShared) = (system, ownsSystem, options, local is not null);
-        (_seed, Locks) = (ClientActor.NewSession(system), new LockTaker(this));
+        _system = system;
+        _ownsSystem = ownsSystem;
+        _options = options;
+        _isShared = local is not null;
+        _seed = ClientActor.NewSession(system);
+        Locks = new LockTaker(this);
         _telemetry = new ClientTelemetry(options.Logger, system.Scheduler, contacts[0]);
         _notConnected = () => _whyNoMember.Value ?? NotConnectedYet.Text(contacts, local);
         Timers = SystemRuntime.Of(system).Timers;
@@ -281,7 +285,8 @@ public sealed partial class KvClient : IAsyncDisposable, IDisposable
 
     internal static KvClient OfLocalNode(ActorSystem system)
     {
-        var (setup, local) = (system.Settings.Setup.Get<KvClientSetup>(), InProcessNode.Of(system));
+        var setup = system.Settings.Setup.Get<KvClientSetup>();
+        var local = InProcessNode.Of(system);
         var options = (setup.HasValue ? setup.Value.OptionsFor(system) : KvClientOptions.Default).Checked();
         if (options.HasPassword)
             throw new ArgumentException("The client of an embedded node has all rights, and cannot log in. Remove its password.");

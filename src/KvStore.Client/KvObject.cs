@@ -19,8 +19,12 @@ public abstract class KvObject : IKvObject
     private readonly BucketKey _name;
     private readonly ObjectType _type;
 
-    private protected KvObject(KvClient client, BucketKey name, ObjectType type) =>
-        (_client, _name, _type) = (client, name, type);
+    private protected KvObject(KvClient client, BucketKey name, ObjectType type)
+    {
+        _client = client;
+        _name = name;
+        _type = type;
+    }
 
     /// <summary>The object's key.</summary>
     public Key Key => _name.Key;

@@ -19,7 +19,11 @@ public sealed class StrongBucket : IStrongBucket
 {
     private readonly KvClient _client;
 
-    internal StrongBucket(KvClient client, BucketName name) => (_client, Name) = (client, name);
+    internal StrongBucket(KvClient client, BucketName name)
+    {
+        _client = client;
+        Name = name;
+    }
 
     /// <summary>The bucket's name.</summary>
     public BucketName Name { get; }

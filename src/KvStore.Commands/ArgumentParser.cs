@@ -27,6 +27,9 @@ internal static class ArgumentParser
     public static string Option(ReadOnlyMemory<byte> argument) =>
         Encoding.Latin1.GetString(BeforeZero(argument.Span)).ToUpperInvariant();
 
-    internal static ReadOnlySpan<byte> BeforeZero(ReadOnlySpan<byte> argument) =>
-        argument.IndexOf((byte)0) is >= 0 and var end ? argument[..end] : argument;
+    internal static ReadOnlySpan<byte> BeforeZero(ReadOnlySpan<byte> argument)
+    {
+        var end = argument.IndexOf((byte)0);
+        return end >= 0 ? argument[..end] : argument;
+    }
 }

@@ -30,9 +30,12 @@ internal readonly struct Arguments(Invocation invocation)
         ArgumentParser.TryInteger(this[index], out var value) && value >= least ? value : throw new RefusedException(otherwise);
 
     /// <summary>Parses an integer that can be negated without overflow.</summary>
-    public long Signed(int index) => Integer(index) is > long.MinValue and var value
-        ? value
-        : throw new RefusedException("value is out of range, value must between -9223372036854775807 and 9223372036854775807");
+    public long Signed(int index)
+    {
+        var value = Integer(index);
+        if (value > long.MinValue) return value;
+        throw new RefusedException("value is out of range, value must between -9223372036854775807 and 9223372036854775807");
+    }
 
     /// <summary>Parses the optional pop count that follows the key.</summary>
     public long? PopCount() => Count switch

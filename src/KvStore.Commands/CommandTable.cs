@@ -56,7 +56,8 @@ internal static class CommandTable
         CommandTableEntry? definition, Invocation invocation, [NotNullWhen(true)] out ParsedCommand? command,
         [NotNullWhen(false)] out Reply.Error? wrong)
     {
-        (command, wrong) = (null, null);
+        command = null;
+        wrong = null;
         if (definition is null || !definition.Takes(invocation.Arguments.Count + 1))
         {
             wrong = definition is null ? Unknown(invocation.Name) : CommandErrors.WrongNumber(invocation.Name);

@@ -95,7 +95,11 @@ internal readonly record struct KeyValue(bool Exists, ReadOnlyMemory<byte> Bytes
     }
 
     /// <summary>Returns whether the value, or the last field of a hash, has expired, and so is no longer visible.</summary>
-    public bool IsPast(long now) => ExpiryTimes.Earlier(ExpiresAt, Members?.EndsAt ?? 0) is not 0 and var end && end <= now;
+    public bool IsPast(long now)
+    {
+        var end = ExpiryTimes.Earlier(ExpiresAt, Members?.EndsAt ?? 0);
+        return end != 0 && end <= now;
+    }
 
     /// <summary>Returns the state that commands see at a time, in which an expired value is absent.</summary>
     public KeyValue At(long now) => IsPast(now) ? Emptied() with { HasExpiredValue = true } : this;

@@ -217,7 +217,8 @@ internal sealed class KeyValues
 
     private Reply Run(ScatterCommand command, CommandContext at)
     {
-        var (draft, replies) = (Draft(), new ReplyCollector());
+        var draft = Draft();
+        var replies = new ReplyCollector();
         foreach (var part in command.Parts)
         {
             var reply = CommandTable.TryParse(part, out var one, out var wrong) ? draft.RunAndRecord(one, part, at) : wrong;

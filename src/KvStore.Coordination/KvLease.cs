@@ -33,7 +33,8 @@ public sealed class KvLease : Lease
     /// is in the same cluster.</exception>
     public KvLease(LeaseSettings settings, ExtendedActorSystem system) : base(settings)
     {
-        var (config, times) = (settings.LeaseConfig.WithFallback(Defaults.GetConfig(ConfigPath)), settings.TimeoutSettings);
+        var config = settings.LeaseConfig.WithFallback(Defaults.GetConfig(ConfigPath));
+        var times = settings.TimeoutSettings;
         if (!BucketName.TryCreate(config.GetString("bucket"), out var bucket, out var problem)
             || !Key.TryCreate(System.Text.Encoding.UTF8.GetBytes(settings.LeaseName), out var key, out problem))
             throw new ConfigurationException($"The lease '{settings.LeaseName}' cannot be used: {problem}");

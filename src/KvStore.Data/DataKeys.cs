@@ -122,7 +122,8 @@ internal static class DataKeys
     public static byte[] PeerStart(NodeId peer)
     {
         var key = new byte[2 + NodeId.Size];
-        (key[0], key[1]) = (NodeSpace, PeerArea);
+        key[0] = NodeSpace;
+        key[1] = PeerArea;
         peer.Write(key.AsSpan(2));
         return key;
     }
@@ -144,7 +145,8 @@ internal static class DataKeys
     public static byte[] Hint(HintId hint)
     {
         var key = new byte[HintHeader + NameSize(hint.Key)];
-        (key[0], key[1]) = (NodeSpace, HintArea);
+        key[0] = NodeSpace;
+        key[1] = HintArea;
         hint.Primary.Write(key.AsSpan(2));
         BinaryPrimitives.WriteUInt16BigEndian(key.AsSpan(2 + NodeId.Size), (ushort)hint.Partition.Value);
         WriteName(key.AsSpan(HintHeader), hint.Key);
@@ -371,7 +373,8 @@ internal static class DataKeys
 
     internal static bool TryReadUnder(byte area, ReadOnlySpan<byte> key, out PartitionId partition, out BucketKey name)
     {
-        (partition, name) = (default, default);
+        partition = default;
+        name = default;
         if (key.Length <= PartitionHeader || key[0] != PartitionSpace || key[3] != area)
             return false;
         var number = BinaryPrimitives.ReadUInt16BigEndian(key[1..]);
@@ -397,7 +400,8 @@ internal static class DataKeys
     internal static byte[] Entry(PartitionId partition, byte area, BucketName bucket, ulong order, ReadOnlySpan<byte> name)
     {
         var key = new byte[PartitionHeader + bucket.Value.Length + 1 + sizeof(ulong) + name.Length];
-        (key[0], key[3]) = (PartitionSpace, area);
+        key[0] = PartitionSpace;
+        key[3] = area;
         BinaryPrimitives.WriteUInt16BigEndian(key.AsSpan(1), (ushort)partition.Value);
         Encoding.ASCII.GetBytes(bucket.Value, key.AsSpan(PartitionHeader));
         BinaryPrimitives.WriteUInt64BigEndian(key.AsSpan(PartitionHeader + bucket.Value.Length + 1), order);
@@ -407,7 +411,8 @@ internal static class DataKeys
 
     internal static bool TryReadEntry(byte area, ReadOnlySpan<byte> key, out BucketKey name, out ulong order)
     {
-        (name, order) = (default, 0);
+        name = default;
+        order = 0;
         if (key.Length <= PartitionHeader || key[0] != PartitionSpace || key[3] != area)
             return false;
         var rest = key[PartitionHeader..];
@@ -415,7 +420,8 @@ internal static class DataKeys
         if (end < 0 || rest.Length < end + 1 + sizeof(ulong) || !TryReadBucket(rest[..end], out var bucket)
             || !Core.Identity.Key.TryCreate(rest[(end + 1 + sizeof(ulong))..].ToArray(), out var inBucket, out _))
             return false;
-        (name, order) = (new BucketKey(bucket, inBucket), BinaryPrimitives.ReadUInt64BigEndian(rest[(end + 1)..]));
+        name = new BucketKey(bucket, inBucket);
+        order = BinaryPrimitives.ReadUInt64BigEndian(rest[(end + 1)..]);
         return true;
     }
 

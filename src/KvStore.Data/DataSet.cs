@@ -32,8 +32,13 @@ public sealed class DataSet : IDisposable
 
     private DataSet(string directory, LsmStore store, IdentityRecord identity, uint start, bool isUnbroken)
     {
-        (_directory, Store, Identity, StartNumber, IsUnbroken) = (directory, store, identity, start, isUnbroken);
-        (Marks, Followers) = (new CutMarks(store), new FollowerTable(store));
+        _directory = directory;
+        Store = store;
+        Identity = identity;
+        StartNumber = start;
+        IsUnbroken = isUnbroken;
+        Marks = new CutMarks(store);
+        Followers = new FollowerTable(store);
     }
 
     public LsmStore Store { get; }

@@ -43,7 +43,8 @@ internal static class DataSetDump
         if (DataSet.ReadIdentity(store, directory) is null)
             throw new DataSetException($"{directory} is empty: it has no node's data.");
         using var iterator = store.NewIterator(new IterateOptions { FillCache = false });
-        var (keys, withStrong) = (0L, new HashSet<PartitionId>());
+        var keys = 0L;
+        var withStrong = new HashSet<PartitionId>();
         for (iterator.SeekToFirst(); iterator.Valid; iterator.Next())
         {
             if (DataKeys.StrongPartitionOf(iterator.Key) is { } strong && (only is null || only == strong.Value)

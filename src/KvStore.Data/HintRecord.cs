@@ -14,7 +14,8 @@ internal readonly record struct HintRecord(long Since, int Bytes, bool Counts)
     public byte[] ToBytes()
     {
         Span<byte> bytes = stackalloc byte[2 + 2 * ClockCodec.MaxVarint];
-        (bytes[0], bytes[1]) = (Format, Counts ? (byte)1 : (byte)0);
+        bytes[0] = Format;
+        bytes[1] = Counts ? (byte)1 : (byte)0;
         var length = 2 + ClockCodec.WriteVarint(bytes[2..], (ulong)Since);
         length += ClockCodec.WriteVarint(bytes[length..], (ulong)Bytes);
         return bytes[..length].ToArray();

@@ -41,7 +41,8 @@ internal sealed record LostRange(byte[] First, byte[] Last)
     /// <summary>Whether the range may include a key's record, one of its pages, or a reservation of it.</summary>
     public bool Reaches(PartitionId partition, BucketKey name)
     {
-        var (state, reservations) = (DataKeys.State(partition, name), DataKeys.StatesOf(partition, TransactionKeys.Bucket));
+        var state = DataKeys.State(partition, name);
+        var reservations = DataKeys.StatesOf(partition, TransactionKeys.Bucket);
         return Overlaps(state, [.. state, 0]) || ReachesPages(partition, name) || Overlaps(reservations.Begin, reservations.End);
     }
 

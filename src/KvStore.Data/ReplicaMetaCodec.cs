@@ -92,7 +92,8 @@ internal static class ReplicaMetaCodec
     private static bool TryReadIncarnation(
         byte flags, ref ReadOnlySpan<byte> bytes, out Incarnation? incarnation, out ulong leaseEnd)
     {
-        (incarnation, leaseEnd) = (null, 0);
+        incarnation = null;
+        leaseEnd = 0;
         if ((flags & IncarnationFlag) == 0)
             return true;
         if (bytes.Length < NodeId.Size)

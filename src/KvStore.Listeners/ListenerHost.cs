@@ -147,7 +147,11 @@ internal sealed class ListenerHost(KvNode node, ListenerSettings listeners, TlsS
         // Listener code waits only for the store's replies, so it can run inline on the socket event threads.
         // An idle connection keeps its 4 KiB buffer, which saves one system call per request.
         builder.WebHost.UseSockets(
-            sockets => (sockets.UnsafePreferInlineScheduling, sockets.WaitForDataBeforeAllocatingBuffer) = (true, false));
+            sockets =>
+            {
+                sockets.UnsafePreferInlineScheduling = true;
+                sockets.WaitForDataBeforeAllocatingBuffer = false;
+            });
         // What the server reads ahead of a request that waits for memory is not charged. The default is 1 MiB.
         builder.WebHost.UseSockets(sockets => sockets.MaxReadBufferSize = 64 * 1024);
         if (tls is not null)

@@ -28,7 +28,8 @@ internal sealed class AkkaLogFilter : LogFilterBase
 
     private bool ShouldLog(LogEvent content)
     {
-        var (source, level) = (content.LogSource, content.LogLevel());
+        var source = content.LogSource;
+        var level = content.LogLevel();
         if (source.Contains(TimerShards, StringComparison.Ordinal))
             return level == LogLevel.ErrorLevel && IsFirstInInterval(content, TextOf(content));
         var isEndpoint = source.Contains("/system/endpointManager", StringComparison.Ordinal);

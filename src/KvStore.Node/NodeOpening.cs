@@ -66,7 +66,11 @@ internal static class NodeOpening
             // Discovery shows the first ring to nodes that are not members, and a restored one has the accounts.
             if (!isRestored && data.FirstRing is { } stored) discovery.Decide(WireCodec.DecodeRing(stored));
             var formed = await discovery.Run(JoiningMember(own, settings), isListed || !data.Identity.Cluster.IsNone, startup);
-            if (!isListed) (first, startup) = (formed, startup with { Init = formed is not null });
+            if (!isListed)
+            {
+                first = formed;
+                startup = startup with { Init = formed is not null };
+            }
         }
         if (isRestored && data.FirstRing is { } planned)
         {
@@ -169,7 +173,8 @@ internal static class NodeOpening
         if (settings.Cluster.InitialNodes == 0 || !startup.FreshId.IsNone) return startup;
         // The actor system's UID is random, and no two nodes start at one address at the same time.
         var address = System.Text.Encoding.UTF8.GetBytes($"{((ExtendedActorSystem)system).Provider.DefaultAddress}");
-        var (uid, time) = ((ulong)AddressUidExtension.Uid(system), (ulong)system.Scheduler.Now.UtcTicks);
+        var uid = (ulong)AddressUidExtension.Uid(system);
+        var time = (ulong)system.Scheduler.Now.UtcTicks;
         return startup with { FreshId = new NodeId(StableHash.Of(address, uid), StableHash.Of(address, time)) };
     }
 

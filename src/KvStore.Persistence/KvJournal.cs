@@ -81,7 +81,8 @@ internal sealed class KvJournal : AsyncWriteJournal
     protected override async Task<IImmutableList<Exception?>?> WriteMessagesAsync(
         IEnumerable<AtomicWrite> messages, CancellationToken cancellationToken)
     {
-        var (writes, rejections) = (new List<JournalWrite>(), new List<Exception?>());
+        var writes = new List<JournalWrite>();
+        var rejections = new List<Exception?>();
         foreach (var atomic in messages)
         {
             var id = IdOf(atomic.PersistenceId);
@@ -121,7 +122,8 @@ internal sealed class KvJournal : AsyncWriteJournal
         try
         {
             events = [.. ((IEnumerable<IPersistentRepresentation>)atomic.Payload).Select(Serialize)];
-            if (events.Sum(serialized => serialized.CostFor(id)) is > MaxAtomicBytes and var bytes)
+            var bytes = events.Sum(serialized => serialized.CostFor(id));
+            if (bytes is > MaxAtomicBytes)
                 throw new ArgumentException(
                     $"The events have {bytes} bytes with their overhead, and one atomic write has at most {MaxAtomicBytes}. "
                     + "Nothing was stored. Persist fewer or smaller events at a time.");

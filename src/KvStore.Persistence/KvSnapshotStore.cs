@@ -65,7 +65,8 @@ internal sealed class KvSnapshotStore(Config config) : SnapshotStore
     protected override Task DeleteAsync(SnapshotMetadata metadata, CancellationToken cancellationToken)
     {
         if (!_isDeleteRequested) return Task.CompletedTask;
-        var (number, time) = (Math.Max(0, metadata.SequenceNr), metadata.Timestamp.Ticks);
+        var number = Math.Max(0, metadata.SequenceNr);
+        var time = metadata.Timestamp.Ticks;
         return Delete(
             metadata.PersistenceId, new SnapshotCriteria(number, number, 0, time == 0 ? DateTime.MaxValue.Ticks : time));
     }

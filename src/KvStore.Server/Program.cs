@@ -55,8 +55,9 @@ internal static class Program
                 derived = derived.WithFallback(await PodZone.AsRack(kubernetes, configuration.Settings, Path.GetTempPath()));
             configuration = configuration.With(derived);
             var reader = configuration.NewReader();
-            var (node, listeners, process) =
-                (NodeSettings.Read(reader), ListenerSettings.Read(reader), ProcessSettings.Read(reader));
+            var node = NodeSettings.Read(reader);
+            var listeners = ListenerSettings.Read(reader);
+            var process = ProcessSettings.Read(reader);
             var tls = TlsSettings.Read(reader, FolderOf(arguments.ConfigFile));
             reader.ThrowIfAny();
             if (process.RunsAsBatch && BatchScheduling.Begin() is { } why)

@@ -33,8 +33,14 @@ internal sealed record ServerArguments(string? ConfigFile, bool Init, IReadOnlyL
     /// <summary>Parses the arguments. Returns null if they are invalid.</summary>
     public static ServerArguments? Parse(IReadOnlyList<string> args)
     {
-        var (file, init, given, lost) = ((string?)null, false, new List<string>(), new List<string>());
-        var (recover, confirmed, risk, detached) = (false, false, false, false);
+        var file = (string?)null;
+        var init = false;
+        var given = new List<string>();
+        var lost = new List<string>();
+        var recover = false;
+        var confirmed = false;
+        var risk = false;
+        var detached = false;
         // --config=FILE is --config FILE.
         args = [.. args.SelectMany(arg =>
             arg.StartsWith("--config=", StringComparison.Ordinal) || arg.StartsWith("--set=", StringComparison.Ordinal)

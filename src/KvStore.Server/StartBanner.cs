@@ -15,7 +15,8 @@ internal static class StartBanner
 {
     public static string Of(KvNode node, Address address, ListenerSettings ports, TlsSettings? tls, string sources)
     {
-        var (data, ring) = (node.Disk.Data, node.Ring);
+        var data = node.Disk.Data;
+        var ring = node.Ring;
         return string.Create(CultureInfo.InvariantCulture, $"""
             KvStore {Release.Version} on {Release.ActorRuntime}, {RuntimeInformation.FrameworkDescription}, process {Environment.ProcessId}
               node      {node.Settings.Id}, start {data.StartNumber} {How(data.IsUnbroken, data.StartNumber)}

@@ -56,7 +56,11 @@ internal sealed class StoreContext(string directory, EngineOptions options, IEng
     private volatile Compression _compression = options.Compression;
     private volatile Compression _level0Compression = options.Level0Compression ?? options.Compression;
 
-    internal void SetCompression(Compression deeper, Compression level0) => (_compression, _level0Compression) = (deeper, level0);
+    internal void SetCompression(Compression deeper, Compression level0)
+    {
+        _compression = deeper;
+        _level0Compression = level0;
+    }
 
     /// <summary>Returns the options for a new table of a level.</summary>
     internal EngineOptions TableOptions(int level) => Options with

@@ -81,7 +81,11 @@ public sealed class WriteBatch
     }
 
     /// <summary>Removes the operations that were added since it had this size. REQUIRES: none of them is deferred.</summary>
-    internal void Truncate(int count, int bytes) => (Count, _length) = (count, bytes);
+    internal void Truncate(int count, int bytes)
+    {
+        Count = count;
+        _length = bytes;
+    }
 
     /// <summary>Like <see cref="Append"/>, but leaves the insertion to the caller. The batch may be logged only once.</summary>
     internal DeferredInsertion AppendDeferred(WriteBatch other)

@@ -66,7 +66,8 @@ internal sealed class TestNode
     public async Task Kill()
     {
         if (_system is not { } system) return;
-        (_system, Node) = (null, null);
+        _system = null;
+        Node = null;
         Gate.Break();
         await system.Terminate();
     }

@@ -30,7 +30,11 @@ internal sealed class ConnectionWriter(SocketChannel channel, int highWaterMark,
     public bool HasSpoken => _hasSpoken;
 
     /// <summary>Reports the bytes of each write. The owner accounts for the memory, so only small buffers are kept.</summary>
-    public void ReportSent(Action<int> onSent) => (_onSent, _queue.KeptBytes) = (onSent, 128 << 10);
+    public void ReportSent(Action<int> onSent)
+    {
+        _onSent = onSent;
+        _queue.KeptBytes = 128 << 10;
+    }
 
     /// <summary>Queues a frame for sending by a work item. Returns false if the queue is full or closed.</summary>
     public bool Write(ReadOnlySpan<byte> frame)

@@ -60,7 +60,10 @@ internal sealed class FrameReader(Stream stream, int greatest, Func<int, byte[]>
         {
             _large = rent(Math.Min(length, Trusted));
             _buffer.AsSpan(_start + PrefixBytes, have).CopyTo(_large);
-            (_largeLength, _largeFilled, _start, _end) = (length, have, 0, 0);
+            _largeLength = length;
+            _largeFilled = have;
+            _start = 0;
+            _end = 0;
         }
         return false;
     }
@@ -80,7 +83,8 @@ internal sealed class FrameReader(Stream stream, int greatest, Func<int, byte[]>
         if (_start > 0)
         {
             _buffer.AsSpan(_start, _end - _start).CopyTo(_buffer);
-            (_start, _end) = (0, _end - _start);
+            _end -= _start;
+            _start = 0;
         }
         var read = await stream.ReadAsync(_buffer.AsMemory(_end)).ConfigureAwait(false);
         _end += read;

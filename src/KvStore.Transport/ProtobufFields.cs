@@ -19,8 +19,10 @@ internal static class ProtobufFields
     {
         using var input = message.CreateCodedInput();
         var origin = input.Position;
-        while (input.ReadTag() is not 0 and var tag)
+        while (true)
         {
+            var tag = input.ReadTag();
+            if (tag == 0) break;
             object? value = WireFormat.GetTagFieldNumber(tag) != number ? null : WireFormat.GetTagWireType(tag) switch
             {
                 WireFormat.WireType.LengthDelimited => Slice(message, input, origin),

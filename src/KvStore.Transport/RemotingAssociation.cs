@@ -40,9 +40,12 @@ internal sealed class RemotingAssociation : AssociationHandle
         TransportSettings settings, PeerAuthorizer authorizer, Action<RemotingAssociation> judge)
         : base(local, remote)
     {
-        (Peer, _channel, _settings, _outlet) =
-            (peer, channel, settings, new ConnectionWriter(channel, settings.HighWaterMark, settings.FlushWithin));
-        (_authorizer, _judge) = (authorizer, judge);
+        Peer = peer;
+        _channel = channel;
+        _settings = settings;
+        _outlet = new ConnectionWriter(channel, settings.HighWaterMark, settings.FlushWithin);
+        _authorizer = authorizer;
+        _judge = judge;
         // An actor's constructor sets the event listener, and must not run the read loop inline.
         ReadHandlerSource = new TaskCompletionSource<IHandleEventListener>(TaskCreationOptions.RunContinuationsAsynchronously);
     }

@@ -76,7 +76,8 @@ internal sealed class SendQueue(int highWaterMark)
                 return default;
             }
             var taken = _bytes;
-            (_waiting, _leaving, _bytes) = (_leaving, _waiting, 0);
+            (_waiting, _leaving) = (_leaving, _waiting);
+            _bytes = 0;
             return _leaving.AsMemory(0, taken);
         }
     }

@@ -25,7 +25,9 @@ internal sealed class SocketChannel : IDisposable
     /// <summary>Creates a channel on a socket. If its stream is delayed, that stream shuts it down and closes it.</summary>
     public SocketChannel(Socket socket, Stream stream, EventLoop? loop, DelayedStream? delayed = null)
     {
-        (_socket, Stream, Loop) = ((IDisposable?)delayed ?? socket, stream, loop);
+        _socket = (IDisposable?)delayed ?? socket;
+        Stream = stream;
+        Loop = loop;
         _endSending = delayed is null ? () => socket.Shutdown(SocketShutdown.Send) : delayed.EndSending;
         Local = (IPEndPoint)socket.LocalEndPoint!;
         Remote = (IPEndPoint)socket.RemoteEndPoint!;
@@ -33,8 +35,13 @@ internal sealed class SocketChannel : IDisposable
     }
 
     /// <summary>Creates a channel on a simulated network.</summary>
-    public SocketChannel(Stream stream, IPEndPoint local, IPEndPoint remote, Action endSending) =>
-        (Stream, Local, Remote, _endSending) = (stream, local, remote, endSending);
+    public SocketChannel(Stream stream, IPEndPoint local, IPEndPoint remote, Action endSending)
+    {
+        Stream = stream;
+        Local = local;
+        Remote = remote;
+        _endSending = endSending;
+    }
 
     /// <summary>What the peer has proved. The channel closes itself if the peer's certificate loses its trust.</summary>
     public PeerCredentials Peer => (Stream as VerifiedStream)?.Peer ?? PeerCredentials.Unverified;

@@ -54,7 +54,9 @@ internal sealed class SocketTransport : Akka.Remote.Transport.Transport
     /// <exception cref="ConfigurationException">A setting or a certificate cannot be used.</exception>
     public SocketTransport(ActorSystem system, Config config)
     {
-        (System, Config, _loop) = (system, config, EventLoop.Of(system));
+        System = system;
+        Config = config;
+        _loop = EventLoop.Of(system);
         _settings = TransportSettings.Read(config, system.Settings.Config);
         if (system.Settings.Setup.Get<StreamFilterSetup>() is { HasValue: true } filter)
             _settings = _settings with { Filter = filter.Value.Wrap };
@@ -68,7 +70,8 @@ internal sealed class SocketTransport : Akka.Remote.Transport.Transport
         _refusals = new RefusalLog(_log, () => system.Scheduler.MonotonicClock);
         _reception = new InboundHandshake(_settings, _tls, _refusals, _log, _loop);
         Connections = new Connector(_settings, OpenConnection, Explain);
-        (SchemeIdentifier, MaximumPayloadBytes) = (_tls is null ? "tcp" : "ssl.tcp", _settings.MaxFrameBytes);
+        SchemeIdentifier = _tls is null ? "tcp" : "ssl.tcp";
+        MaximumPayloadBytes = _settings.MaxFrameBytes;
         All.AddOrUpdate(system, this);
     }
 

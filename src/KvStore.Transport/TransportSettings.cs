@@ -88,7 +88,7 @@ internal sealed record TransportSettings
             Port = own.GetInt("port", 2552),
             ListensAtOnce = own.GetBoolean("listen-at-once", true),
             PublicHostname = Text(own, "public-hostname") ?? hostname,
-            PublicPort = own.GetInt("public-port") is > 0 and var port ? port : null,
+            PublicPort = own.GetInt("public-port") > 0 ? own.GetInt("public-port") : null,
             PrefersIpv6 = own.GetBoolean("dns-use-ipv6"),
             OneFamily = own.GetBoolean("enforce-ip-family"),
             Backlog = own.GetInt("backlog", 4096),
@@ -123,11 +123,17 @@ internal sealed record TransportSettings
     /// <summary>
     /// Treats Akka.NET's default as unset, so that the kernel sizes the buffer. TCP sends at most one buffer per round trip.
     /// </summary>
-    private static int SocketBuffer(Config config, string key) =>
-        Size(config, key, otherwise: 0) is not 256_000 and var size ? size : 0;
+    private static int SocketBuffer(Config config, string key)
+    {
+        var size = Size(config, key, otherwise: 0);
+        return size != 256_000 ? size : 0;
+    }
 
-    private static int Size(Config config, string key, int otherwise) =>
-        config.GetByteSize(key) is > 0 and <= GreatestFrame and var size ? (int)size : otherwise;
+    private static int Size(Config config, string key, int otherwise)
+    {
+        var size = config.GetByteSize(key);
+        return size is > 0 and <= GreatestFrame ? (int)size : otherwise;
+    }
 
     private static void Require(bool holds, string key, string rule)
     {

@@ -42,7 +42,8 @@ internal static class RestoreCodec
         try
         {
             var reader = new WireReader(bytes[1..]);
-            var (mode, room) = (reader.Number(RaiseFloor), RestoreBatch.MaxValues);
+            var mode = reader.Number(RaiseFloor);
+            var room = RestoreBatch.MaxValues;
             var keys = reader.List(RestoreBatch.MaxValues, itemSize: 4, (ref WireReader source) => Read(ref source, ref room));
             var run = 0u;
             if (bytes.Span[0] == InvocationFormat.RestoreWithObjects)
@@ -115,7 +116,9 @@ internal static class RestoreCodec
     {
         var type = (ObjectType)reader.Number((ulong)ObjectTypes.Last);
         if (type == ObjectType.Bytes) return true;
-        var (source, isFirst, isLast) = (reader.Number(ulong.MaxValue), reader.Flag(), reader.Flag());
+        var source = reader.Number(ulong.MaxValue);
+        var isFirst = reader.Flag();
+        var isLast = reader.Flag();
         if (key.Values is not [{ Bytes.IsEmpty: true }]
             || !MembersCodec.TryDecode(type, reader.Bytes(BatchLimits.MaxWrittenBytes), out var members))
             return false;
@@ -125,7 +128,8 @@ internal static class RestoreCodec
 
     private static RestoredKey Read(ref WireReader reader, ref int room)
     {
-        var (key, version) = (reader.BareKey(), reader.Number(MaxVersion));
+        var key = reader.BareKey();
+        var version = reader.Number(MaxVersion);
         var values = reader.List(
             room, itemSize: 2,
             static (ref WireReader source) =>

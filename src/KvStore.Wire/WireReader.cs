@@ -68,7 +68,7 @@ internal ref struct WireReader(ReadOnlyMemory<byte> source)
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
     public ulong Number(ulong max = ulong.MaxValue)
     {
-        if (_rest is not [< 0x80 and var value, ..] || value > max)
+        if (_rest is not [var value, ..] || value >= 0x80 || value > max)
             return LongNumber(max);
         _rest = _rest[1..];
         return value;

@@ -87,7 +87,8 @@ public sealed class JsonOutputSpec
     /// <summary>Runs kv in this process. It replaces the console's streams, so callers must be in this collection.</summary>
     internal static async Task<(int Code, string Output, string Errors)> Kv(params string[] arguments)
     {
-        var (output, errors) = (Console.Out, Console.Error);
+        var output = Console.Out;
+        var errors = Console.Error;
         using StringWriter written = new(), complained = new();
         Console.SetOut(written);
         Console.SetError(complained);

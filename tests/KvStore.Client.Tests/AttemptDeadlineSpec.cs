@@ -168,7 +168,8 @@ public sealed class AttemptDeadlineSpec
         for (var seed = 1; seed <= 2000; seed++)
         {
             var random = new Random(seed);
-            var (run, now) = (Started(), TimeSpan.Zero);
+            var run = Started();
+            var now = TimeSpan.Zero;
             var unanswered = new List<RunEffect.Send>();
             while (true)
             {
@@ -194,7 +195,8 @@ public sealed class AttemptDeadlineSpec
     [Fact]
     public void The_node_passes_the_remaining_time_on_with_every_kind_of_request()
     {
-        var (key, budget) = (Rings.SomeKey, At(900));
+        var key = Rings.SomeKey;
+        var budget = At(900);
         IWireMessage[] reads =
             [new ClientProtocol.Get(Id, key, budget), new ClientProtocol.ListKeys(Id, key.Bucket, default, 1, budget)];
         ClientProtocol.ILeaderRequest[] changes =

@@ -120,7 +120,8 @@ public sealed class ClientActorSpec : TestKit, IAsyncLifetime
     public async Task An_unanswered_request_for_a_fresh_ring_is_repeated()
     {
         var (ring, client) = Connected();
-        var (fresh, asked) = (new ClientProtocol.GetRing(RingEpoch.None), 0);
+        var fresh = new ClientProtocol.GetRing(RingEpoch.None);
+        var asked = 0;
         foreach (var node in _nodes)
         {
             node.ServesRing = ask => ask == fresh && Interlocked.Increment(ref asked) > 2;
@@ -204,7 +205,8 @@ public sealed class ClientActorSpec : TestKit, IAsyncLifetime
     public async Task After_a_bucket_change_the_client_does_not_rely_on_an_older_ring()
     {
         var (ring, client) = Connected();
-        var (created, asked) = (Rings.WithBucket(ring, NewKey.Bucket), 0);
+        var created = Rings.WithBucket(ring, NewKey.Bucket);
+        var asked = 0;
         AllAnswer(message => message is ClientProtocol.ChangeBucket change
             ? new ClientProtocol.BucketChanged(change.Request, ClientProtocol.BucketOutcome.Done, "", created.Epoch)
             : Interlocked.Increment(ref asked) == 1 ? NoBucket(message) : Stored(message));
@@ -434,8 +436,8 @@ public sealed class ClientActorSpec : TestKit, IAsyncLifetime
     [Fact]
     public async Task A_command_that_may_have_run_is_resent_as_a_repeat_and_never_reported_as_not_done()
     {
-        var (client, asked) =
-            (ClientOf([.. _nodes.Select(node => node.HostAndPort)]), new ConcurrentQueue<ClientProtocol.RunCommand>());
+        var client = ClientOf([.. _nodes.Select(node => node.HostAndPort)]);
+        var asked = new ConcurrentQueue<ClientProtocol.RunCommand>();
         AllAnswer(message =>
         {
             if (message is not ClientProtocol.RunCommand run) return null;

@@ -69,7 +69,8 @@ public sealed class ClientLifetimeSpec
         using var system = NewSystem(FreePorts.Next(), SmallCluster.WithLongTimeouts with { MaxValueBytes = 100 });
         var client = Kv.Get(system).Client;
         await client.DisposeAsync();
-        var (bytes, buffer) = (client.Bucket<byte[]>(), new byte[] { 1 });
+        var bytes = client.Bucket<byte[]>();
+        var buffer = new byte[] { 1 };
 
         await bytes.SetAsync("buffer", buffer);
         buffer[0] = 2;
@@ -79,7 +80,8 @@ public sealed class ClientLifetimeSpec
         Assert.Equal(["buffer"], await bytes.ListKeysAsync().ToListAsync());
         await Assert.ThrowsAsync<ArgumentException>(() => bytes.SetAsync("large", new byte[101]));
         var held = await client.AcquireLockAsync("door");
-        var (waiting, reading) = (client.AcquireLockAsync("door"), ReadForever());
+        var waiting = client.AcquireLockAsync("door");
+        var reading = ReadForever();
         await system.Terminate();
         await held.DisposeAsync();
         await Assert.ThrowsAsync<ObjectDisposedException>(() => waiting.WaitAsync(Timeout));

@@ -13,7 +13,9 @@ public sealed class ClientShardsSpec : TestKit
     [Fact]
     public void The_calls_of_a_ready_node_are_divided_by_key_and_follow_each_new_ring()
     {
-        var (ring, node, other) = (new StrongBox<Ring?>(), new TaskCompletionSource<InProcessNode.Endpoint>(), CreateTestProbe());
+        var ring = new StrongBox<Ring?>();
+        var node = new TaskCompletionSource<InProcessNode.Endpoint>();
+        var other = CreateTestProbe();
         var shards = new ClientShards(TestActor, ring, node.Task, () => other.Ref);
         var calls = Enumerable.Range(0, 100)
             .Select(i => new CommandCall(new BucketKey(BucketName.Default, Key.Of($"k{i}")), new byte[1], TimeSpan.MaxValue))

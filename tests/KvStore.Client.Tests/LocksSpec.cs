@@ -16,7 +16,8 @@ public sealed class LocksSpec(SmallCluster cluster) : SharedNodesSpec(cluster)
     public async Task Holders_exclude_each_other_and_their_fencing_tokens_rise()
     {
         await using var other = await Connect();
-        var (tokens, holders) = (new List<ulong>(), 0);
+        var tokens = new List<ulong>();
+        var holders = 0;
 
         await Task.WhenAll(Enumerable.Range(0, 8).Select(async i =>
         {

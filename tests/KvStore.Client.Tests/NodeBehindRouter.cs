@@ -10,8 +10,12 @@ internal sealed class NodeBehindRouter : IAsyncDisposable
 
     private readonly ActorSystem _system;
 
-    private NodeBehindRouter(OneWayRouter router, int port, ActorSystem system) =>
-        (Router, Port, _system) = (router, port, system);
+    private NodeBehindRouter(OneWayRouter router, int port, ActorSystem system)
+    {
+        Router = router;
+        Port = port;
+        _system = system;
+    }
 
     public OneWayRouter Router { get; }
 

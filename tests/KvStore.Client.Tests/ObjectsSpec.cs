@@ -107,7 +107,8 @@ public sealed class ObjectsSpec(SmallCluster cluster) : IClassFixture<SmallClust
     [Fact]
     public async Task An_enumeration_misses_nothing_when_what_it_has_passed_is_removed()
     {
-        var (list, seen) = (_client.List("long"), new List<KvValue>());
+        var list = _client.List("long");
+        var seen = new List<KvValue>();
         var elements = Enumerable.Range(0, 2500).Select(number => (KvValue)$"{number}").ToList();
         await Done(list.PushManyAsync(elements));
         await foreach (var element in list.ReadAllAsync())
@@ -122,7 +123,8 @@ public sealed class ObjectsSpec(SmallCluster cluster) : IClassFixture<SmallClust
     [Trait("Run", "Release")]
     public async Task Large_elements_survive_a_round_trip_and_an_oversized_request_is_not_sent()
     {
-        var (list, large) = (_client.List("large"), new KvValue(new byte[1 << 20]));
+        var list = _client.List("large");
+        var large = new KvValue(new byte[1 << 20]);
         await Assert.ThrowsAsync<ArgumentException>(() => list.PushManyAsync(Enumerable.Repeat(large, 16)));
         await Done(list.PushManyAsync(Enumerable.Repeat(large, 15)));
         Assert.Equal(15, await list.ReadAllAsync().CountAsync(element => element == large));

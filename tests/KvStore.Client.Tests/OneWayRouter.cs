@@ -65,7 +65,8 @@ internal sealed class OneWayRouter : IAsyncDisposable
         try
         {
             await node.ConnectAsync(IPAddress.Loopback, _target);
-            var (near, far) = (caller.GetStream(), node.GetStream());
+            var near = caller.GetStream();
+            var far = node.GetStream();
             await Task.WhenAny(near.CopyToAsync(far), far.CopyToAsync(near));
         }
         catch (Exception end) when (end is SocketException or IOException or ObjectDisposedException or InvalidOperationException)

@@ -35,7 +35,8 @@ public sealed class QuarantineSpec : IAsyncLifetime
     [Fact]
     public async Task A_node_that_was_removed_while_it_was_cut_off_and_is_quarantined_finds_out_and_stops()
     {
-        var (removed, owner) = (_cluster.Node(2), _cluster.Node(0).RingOwner);
+        var removed = _cluster.Node(2);
+        var owner = _cluster.Node(0).RingOwner;
         removed.Supervisor.Tell(
             new BlockPeers(new HashSet<NodeId> { _cluster.Node(0).Settings.Id, _cluster.Node(1).Settings.Id }));
         await Task.WhenAll(

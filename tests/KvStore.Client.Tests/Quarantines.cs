@@ -11,8 +11,8 @@ internal static class Quarantines
     /// <summary>Returns when <paramref name="victim"/> has been notified.</summary>
     public static async Task Impose(ActorSystem by, ActorSystem victim)
     {
-        var (imposer, address) =
-            ((IRemoteActorRefProvider)((ExtendedActorSystem)by).Provider, ((ExtendedActorSystem)victim).Provider.DefaultAddress);
+        var imposer = (IRemoteActorRefProvider)((ExtendedActorSystem)by).Provider;
+        var address = ((ExtendedActorSystem)victim).Provider.DefaultAddress;
         var told = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         var listener = victim.ActorOf(Props.Create(() => new Listener(imposer.DefaultAddress, told)));
         victim.EventStream.Subscribe(listener, typeof(ThisActorSystemQuarantinedEvent));

@@ -18,7 +18,8 @@ public sealed class QuickStartFailureSpec(SmallCluster cluster) : IClassFixture<
                 RedirectStandardOutput = true,
                 RedirectStandardError = true,
             })!;
-        var (output, errors) = (process.StandardOutput.ReadToEndAsync(), process.StandardError.ReadToEndAsync());
+        var output = process.StandardOutput.ReadToEndAsync();
+        var errors = process.StandardError.ReadToEndAsync();
         await process.WaitForExitAsync();
 
         Assert.Equal((1, "overwrite: WrongType\n"), (process.ExitCode, await output));

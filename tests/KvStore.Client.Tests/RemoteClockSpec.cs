@@ -12,8 +12,11 @@ public sealed class RemoteClockSpec
     {
         for (var seed = 1; seed <= 200; seed++)
         {
-            var (random, clock, now) = (new Random(seed), new RemoteClock(), TimeSpan.Zero);
-            var (offset, rate) = (At(random.Next()), 1 + ((random.NextDouble() - 0.5) * 998e-6));
+            var random = new Random(seed);
+            var clock = new RemoteClock();
+            var now = TimeSpan.Zero;
+            var offset = At(random.Next());
+            var rate = 1 + ((random.NextDouble() - 0.5) * 998e-6);
             for (var step = 0; step < 50; step++)
             {
                 var pingedAt = now + At(random.Next(20_000));

@@ -24,7 +24,8 @@ public sealed class StoppedEmbeddedNodeSpec() : TestKit(Setup(), "kv")
     public async Task A_stopped_embedded_node_stays_a_member_and_serves_no_clients()
     {
         var node = await Kv.Get(Sys).Started;
-        var (cluster, mediator) = (Cluster.Get(Sys), DistributedPubSub.Get(Sys).Mediator);
+        var cluster = Cluster.Get(Sys);
+        var mediator = DistributedPubSub.Get(Sys).Mediator;
         await cluster.JoinAsync(cluster.SelfAddress).WaitAsync(Timeout);
         await mediator.Ask<ClientProtocol.RingReply>(new Send(Coordinator, new ClientProtocol.GetRing(RingEpoch.None)), Timeout);
         IActorRef region = null!;
@@ -48,7 +49,8 @@ public sealed class StoppedEmbeddedNodeSpec() : TestKit(Setup(), "kv")
 
     private static ActorSystemSetup Setup()
     {
-        var (id, port) = (new NodeId(1, 1), FreePorts.Next());
+        var id = new NodeId(1, 1);
+        var port = FreePorts.Next();
         var config = ConfigurationFactory.ParseString($$"""
             kv-store {
               node.id = "{{id}}"

@@ -78,7 +78,8 @@ public sealed class TransactionsSpec(SmallCluster cluster) : SharedNodesSpec(clu
     [MemberData(nameof(Policies))]
     public async Task The_body_runs_again_if_a_key_that_it_only_read_has_changed(BucketPolicy policy)
     {
-        var (numbers, seen) = (await BucketOf<int>(policy), new List<int>());
+        var numbers = await BucketOf<int>(policy);
+        var seen = new List<int>();
 
         await numbers.TransactAsync(async keys =>
         {
@@ -113,7 +114,8 @@ public sealed class TransactionsSpec(SmallCluster cluster) : SharedNodesSpec(clu
     public async Task An_expired_key_is_absent_and_causes_no_conflict(BucketPolicy policy)
     {
         var numbers = await BucketOf<int>(policy);
-        var (bucket, key) = (BucketName.Create(numbers.Name), Key.Of("expired"));
+        var bucket = BucketName.Create(numbers.Name);
+        var key = Key.Of("expired");
         if (policy == BucketPolicy.Strong)
             (await Client.Strong(bucket).WriteAsync(key, "5"u8.ToArray(), new() { ExpiresAt = DateTimeOffset.UnixEpoch }))
                 .EnsureDone();
@@ -130,7 +132,8 @@ public sealed class TransactionsSpec(SmallCluster cluster) : SharedNodesSpec(clu
     public async Task A_key_that_expires_during_the_body_is_a_conflict(BucketPolicy policy)
     {
         var numbers = await BucketOf<int>(policy);
-        var (key, runs) = (new BucketKey(BucketName.Create(numbers.Name), Key.Of("expiring")), 0);
+        var key = new BucketKey(BucketName.Create(numbers.Name), Key.Of("expiring"));
+        var runs = 0;
         await numbers.SetAsync("expiring", 5);
 
         await numbers.TransactAsync(async keys =>
@@ -157,7 +160,8 @@ public sealed class TransactionsSpec(SmallCluster cluster) : SharedNodesSpec(clu
     [Fact]
     public async Task A_transaction_reads_its_own_writes_and_cannot_be_used_after_its_body()
     {
-        var (texts, kept) = (Client.Bucket<string>(), default(IBucketTransaction<string>));
+        var texts = Client.Bucket<string>();
+        var kept = default(IBucketTransaction<string>);
         await texts.SetAsync("{own}old", "old");
 
         await texts.TransactAsync(async keys =>
@@ -176,7 +180,8 @@ public sealed class TransactionsSpec(SmallCluster cluster) : SharedNodesSpec(clu
     [Fact]
     public async Task An_exception_of_the_body_writes_nothing_and_is_thrown_only_if_its_reads_were_consistent()
     {
-        var (numbers, runs) = (Client.Bucket<int>(), 0);
+        var numbers = Client.Bucket<int>();
+        var runs = 0;
 
         var problem = await Assert.ThrowsAsync<InvalidDataException>(() => numbers.TransactAsync(async keys =>
         {

@@ -33,7 +33,8 @@ public sealed class TypedBucketSpec(SmallCluster cluster) : SharedNodesSpec(clus
     [MemberData(nameof(Policies))]
     public async Task Strings_and_bytes_are_stored_as_they_are_from_empty_to_the_largest_size(BucketPolicy policy)
     {
-        var (texts, bytes) = (await BucketOf<string>(policy), await BucketOf<byte[]>(policy));
+        var texts = await BucketOf<string>(policy);
+        var bytes = await BucketOf<byte[]>(policy);
         await texts.SetAsync("plain", "süß");
         Assert.Equal("süß"u8.ToArray(), await bytes.GetAsync("plain"));
         await bytes.SetAsync("plain", []);

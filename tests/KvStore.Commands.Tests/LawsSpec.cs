@@ -74,7 +74,8 @@ public sealed class LawsSpec
         for (var seed = 0; seed < Trials; seed++)
         {
             var generated = new GeneratedCommands(new Random(seed));
-            var (invocation, held) = (TestKeys.Read(generated.Next()), generated.Found());
+            var invocation = TestKeys.Read(generated.Next());
+            var held = generated.Found();
             if (!CommandTable.TryParse(invocation, out var command, out _) || command is MultiKeyCommand) continue;
             foreach (var part in command is ScatterCommand spread ? spread.Parts : [invocation])
             {

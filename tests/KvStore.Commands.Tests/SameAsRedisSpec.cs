@@ -19,7 +19,9 @@ public sealed class SameAsRedisSpec
         using var redis = new RawRedis(server.Port);
         for (var seed = 0; seed < Sequences; seed++)
         {
-            var (random, keys, before) = (new Random(seed), new TestKeys(), new List<string>());
+            var random = new Random(seed);
+            var keys = new TestKeys();
+            var before = new List<string>();
             var generated = new GeneratedCommands(random);
             string[][] commands = [.. Enumerable.Range(0, random.Next(2, 9)).Select(_ => generated.Next())];
             redis.Send("FLUSHDB");
@@ -48,7 +50,9 @@ public sealed class SameAsRedisSpec
 
     private static Step ReceiveStep(RawRedis redis)
     {
-        var (from, answer, to) = (Time(redis), redis.Receive(), Time(redis));
+        var from = Time(redis);
+        var answer = redis.Receive();
+        var to = Time(redis);
         return new Step(
             from, to, answer, string.Concat(Enumerable.Range(0, 2 * GeneratedCommands.Keys.Length).Select(_ => redis.Receive())));
     }

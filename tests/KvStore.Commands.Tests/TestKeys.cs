@@ -34,8 +34,8 @@ internal sealed class TestKeys
     public Reply Run(Invocation invocation, CommandContext at)
     {
         if (!CommandTable.TryParse(invocation, out var command, out var wrong)) return wrong;
-        var (keys, named) =
-            (new KeyValues(), command.KeysIn(invocation).Select(key => Encoding.Latin1.GetString(key.Span)).ToList());
+        var keys = new KeyValues();
+        var named = command.KeysIn(invocation).Select(key => Encoding.Latin1.GetString(key.Span)).ToList();
         foreach (var key in named) keys.Add(Bytes(key), this[key]);
         var answer = keys.Run(command, invocation, at);
         foreach (var key in named) this[key] = keys.ChangeOf(Bytes(key)) ?? this[key];

@@ -27,7 +27,8 @@ internal static class StoredKinds
         using var records = store.NewIterator(new IterateOptions());
         for (records.SeekToFirst(); records.Valid; records.Next())
         {
-            var (key, value) = (records.Key.ToArray(), records.Value.ToArray());
+            var key = records.Key.ToArray();
+            var value = records.Value.ToArray();
             if (IsReservationIndex(key)) kinds.AddRange(OfStrongReservations(store, PartitionOf(key)));
             else if (!DataKeys.TryReadState(key, out _, out var name)) kinds.Add(OfRecord(key, value));
             else if (PartKeys.IsRecord(name))

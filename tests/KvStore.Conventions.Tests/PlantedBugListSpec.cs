@@ -12,10 +12,12 @@ public sealed partial class PlantedBugListSpec
     [Fact]
     public void Each_patch_matches_the_source_exactly_once()
     {
-        var (sources, stale) = (new Dictionary<string, string>(), new List<string>());
+        var sources = new Dictionary<string, string>();
+        var stale = new List<string>();
         foreach (var bug in Bugs)
         {
-            var (name, file) = (bug.Groups["name"].Value, "");
+            var name = bug.Groups["name"].Value;
+            var file = "";
             Assert.True(Patch().IsMatch(bug.Value), $"{name} has no patch.");
             foreach (Match patch in Patch().Matches(bug.Value))
             {

@@ -53,7 +53,8 @@ public sealed class CutMarksSpec : IDisposable
     [Fact]
     public void Every_way_of_writing_logs_a_mark()
     {
-        var (store, batch) = (_node.Data.Store, new WriteBatch().Put("k"u8, []));
+        var store = _node.Data.Store;
+        var batch = new WriteBatch().Put("k"u8, []);
         Action[] writes =
         [
             () => store.Write(batch), () => store.Submit(batch, _ => { }, new WriteOptions { UsesReserve = true }),

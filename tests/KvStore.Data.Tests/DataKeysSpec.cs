@@ -16,7 +16,8 @@ public sealed class DataKeysSpec
     [InlineData("z.y-x_9", "fruit")]
     public void A_name_is_decoded_from_its_engine_key(string bucket, string key)
     {
-        var (partition, name) = (new PartitionId(4095), new BucketKey(BucketName.Create(bucket), Key.Of(key)));
+        var partition = new PartitionId(4095);
+        var name = new BucketKey(BucketName.Create(bucket), Key.Of(key));
         Assert.True(DataKeys.TryReadState(DataKeys.State(partition, name), out var readPartition, out var readName));
         Assert.Equal((partition, name), (readPartition, readName));
         var hint = new HintId(Primary, partition, name);
@@ -31,7 +32,8 @@ public sealed class DataKeysSpec
     [Fact]
     public void The_due_entries_of_a_bucket_are_one_range_in_the_order_of_their_times()
     {
-        var (partition, bucket) = (new PartitionId(3), BucketName.Create("a"));
+        var partition = new PartitionId(3);
+        var bucket = BucketName.Create("a");
         byte[] Due(BucketName of, string key, long second) =>
             DataKeys.Due(partition, new DueKey(new BucketKey(of, Key.Of(key)), second));
         var (begin, end) = DataKeys.DueOf(partition, bucket);

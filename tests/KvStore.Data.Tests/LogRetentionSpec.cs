@@ -122,7 +122,8 @@ public sealed class LogRetentionSpec : IDisposable
     [Fact]
     public void Dropping_a_damaged_block_requires_a_new_checkpoint()
     {
-        var (start, store) = (_node.Take().Sequence, _node.Data.Store);
+        var start = _node.Take().Sequence;
+        var store = _node.Data.Store;
         _node.PutAndFlush("k");
         _node.Files.FlipBit($"/data/{Names(".sst")[^1]}", 8);
         Assert.Throws<CorruptionException>(() => store.Get("k"u8));

@@ -106,7 +106,8 @@ internal sealed class LoggedNode : TimeProvider, IDisposable
             {
                 Assert.Equal(after + 1, entry.First);
                 Assert.False(entry.Mark?.Stamp <= stamp, "Marks must ascend.");
-                (after, stamp) = (entry.Last, entry.Mark?.Stamp ?? stamp);
+                after = entry.Last;
+                stamp = entry.Mark?.Stamp ?? stamp;
                 if (stamp <= cut) entry.AddTo(batch);
             }
             Assert.Equal(piece.Last, after);

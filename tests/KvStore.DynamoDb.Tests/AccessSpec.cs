@@ -123,7 +123,8 @@ public sealed class AccessSpec(PortNode node) : IDisposable
             const string Keys = "/v1/accounts/default/access-keys";
             Assert.StartsWith(Unrecognized, await own.Port.Refuse("ListTables", "{}"), StringComparison.Ordinal);
             var key = await Administer(own, HttpMethod.Post, Keys);
-            var (id, secret) = ((string)key["access_key_id"]!, (string)key["secret_access_key"]!);
+            var id = (string)key["access_key_id"]!;
+            var secret = (string)key["secret_access_key"]!;
             Assert.Null(await ErrorOf($"{own.Port.Address}", id, secret));
             await Administer(own, HttpMethod.Delete, $"{Keys}/{id}");
             Assert.Equal(Unrecognized, await ErrorOf($"{own.Port.Address}", id, secret));
@@ -142,7 +143,8 @@ public sealed class AccessSpec(PortNode node) : IDisposable
     {
         var answer = await own.HttpEndpoint.Send(request =>
         {
-            (request.Method, request.RequestUri) = (method, new Uri(own.HttpEndpoint.Address, path));
+            request.Method = method;
+            request.RequestUri = new Uri(own.HttpEndpoint.Address, path);
             request.Headers.Authorization = new AuthenticationHeaderValue("Basic", Convert.ToBase64String("default:password"u8));
         });
         Assert.True(answer.Status is >= 200 and < 300, answer.Body);

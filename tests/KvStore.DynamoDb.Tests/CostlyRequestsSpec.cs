@@ -15,7 +15,8 @@ public sealed class CostlyRequestsSpec(PortNode node)
     [InlineData("Scan", "'FilterExpression'")]
     public async Task A_condition_with_too_many_steps_is_refused(string operation, string members)
     {
-        var (table, list) = ($"costly-{operation}", $"{{'L':[{{'S':'{new string('x', 100_000)}'}}]}}");
+        var table = $"costly-{operation}";
+        var list = $"{{'L':[{{'S':'{new string('x', 100_000)}'}}]}}";
         await node.Port.CreateTable(table);
         await node.Port.Do("PutItem", $"{{'TableName':'{table}','Item':{{{Id},'a':{list},'b':{list}}}}}");
         var condition = string.Join(" AND ", Enumerable.Repeat("a=b", 500));

@@ -89,7 +89,8 @@ public sealed class EveryRightSpec(PortNode node) : IDisposable
         {
             var table = $"some-rights-{Guid.NewGuid():N}";
             var stream = await TestStream.Create(node.Port, table, "KEYS_ONLY");
-            var (shard, iterator) = (stream.Shards[0], await stream.Iterator(stream.Shards[0], "TRIM_HORIZON"));
+            var shard = stream.Shards[0];
+            var iterator = await stream.Iterator(stream.Shards[0], "TRIM_HORIZON");
             foreach (var (operation, needs, members) in Rules)
             {
                 var body = $"{{{members}}}".Replace("$T", prefix + table, StringComparison.Ordinal)

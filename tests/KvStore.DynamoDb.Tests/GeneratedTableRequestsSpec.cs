@@ -26,12 +26,14 @@ public sealed partial class GeneratedTableRequestsSpec(PortNode node, ITestOutpu
     public async Task Table_operations_get_the_same_replies_as_from_dynalite()
     {
         using var dynalite = await DynaliteServer.Start();
-        var (requests, differences, outcomes) =
-            (new TableRequestGenerator(new Random(41)), new List<string>(), new List<string>());
+        var requests = new TableRequestGenerator(new Random(41));
+        var differences = new List<string>();
+        var outcomes = new List<string>();
         for (var number = 0; number < Count; number++)
         {
             var (operation, body) = requests.Next($"generated-{number}");
-            var (expected, actual) = (await dynalite.Port.Send(operation, body), await node.Port.Send(operation, body));
+            var expected = await dynalite.Port.Send(operation, body);
+            var actual = await node.Port.Send(operation, body);
             outcomes.Add(expected.Status == 200 ? "success" : expected.Error);
             if (!(AgreesWithToday(body, expected, actual) ?? Agree(expected, actual)))
                 differences.Add($"{operation} {body}\n  dynalite: {expected.Body}\n  KvStore:  {actual.Body}");

@@ -15,7 +15,8 @@ public sealed class GzipSpec(PortNode node)
     [InlineData(300_000, "gzip", true)]
     public async Task A_compressed_item_is_stored_and_a_large_reply_is_compressed(int size, string accepted, bool isCompressed)
     {
-        var (name, value) = ($"'TableName':'gzip-{size}'", new string(new Random(1).GetItems<char>("abcdefgh", size)));
+        var name = $"'TableName':'gzip-{size}'";
+        var value = new string(new Random(1).GetItems<char>("abcdefgh", size));
         await node.Port.CreateTable($"gzip-{size}");
         var put = "{" + name + ",'Item':{'id':{'S':'a'},'v':{'S':'" + value + "'}}}";
         Assert.Equal("{}", (await Send(node.Port, "PutItem", [.. Packed(put[..9]), .. Packed(put[9..])])).Body);

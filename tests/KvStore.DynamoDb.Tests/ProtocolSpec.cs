@@ -117,5 +117,9 @@ public sealed class ProtocolSpec(PortNode node)
     }
 
     private static Task<Answer> Get(Endpoint port, string path) =>
-        port.Send(request => (request.Method, request.RequestUri) = (HttpMethod.Get, new Uri(port.Address, path)));
+        port.Send(request =>
+        {
+            request.Method = HttpMethod.Get;
+            request.RequestUri = new Uri(port.Address, path);
+        });
 }

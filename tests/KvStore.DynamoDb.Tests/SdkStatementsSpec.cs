@@ -64,7 +64,8 @@ public sealed class SdkStatementsSpec(PortNode node) : IDisposable
 
     private async Task<string> Ids(string source)
     {
-        var (request, ids) = (new ExecuteStatementRequest { Statement = $"SELECT id FROM {source}", Limit = 2 }, "");
+        var request = new ExecuteStatementRequest { Statement = $"SELECT id FROM {source}", Limit = 2 };
+        var ids = "";
         do
         {
             var page = await _client.ExecuteStatementAsync(request);

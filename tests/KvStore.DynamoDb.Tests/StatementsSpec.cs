@@ -129,7 +129,8 @@ public sealed class StatementsSpec(PortNode node) : IDisposable
     [InlineData("ExecuteTransaction", "DELETE FROM $ WHERE id = 'a' AND k = 'b'", "{'Responses':[]}")]
     public async Task A_cached_definition_of_a_replaced_table_refuses_nothing(string operation, string statement, string reply)
     {
-        var (table, other) = ($"ql_{Guid.NewGuid():N}", await Serve(node.Node.RequestMemory));
+        var table = $"ql_{Guid.NewGuid():N}";
+        var other = await Serve(node.Node.RequestMemory);
         await other.CreateTable(table);
         await Port.Do("DeleteTable", $"{{'TableName':'{table}'}}");
         await Port.Do("CreateTable", $$"""

@@ -17,7 +17,8 @@ public sealed class StreamsSpec(PortNode node)
     [InlineData("NEW_AND_OLD_IMAGES", "INSERT  1, MODIFY 1 2, REMOVE 2 ")]
     public async Task Each_change_has_one_record_with_the_images_of_the_view(string view, string expected)
     {
-        var (table, stream) = ($"view-{view}", await TestStream.Create(Port, $"view-{view}", view));
+        var table = $"view-{view}";
+        var stream = await TestStream.Create(Port, $"view-{view}", view);
         foreach (var value in (int[])[1, 1, 2]) await Put(table, value);
         await Port.Do("PutItem", $"{{'TableName':'{table}','Item':{{'v':{{'N':'2'}},'id':{{'S':'a'}}}}}}");
         for (var i = 0; i < 2; i++) await Port.Do("DeleteItem", $"{{'TableName':'{table}','Key':{{'id':{{'S':'a'}}}}}}");
@@ -73,7 +74,12 @@ public sealed class StreamsSpec(PortNode node)
         foreach (var stream in (TestStream[])[first, second])
         {
             // Each call is a round trip, and the shards close within a few.
-            while (await StatusOf(stream) is not "DISABLED" and var status) Assert.Equal("DISABLING", status);
+            while (true)
+            {
+                var status = await StatusOf(stream);
+                if (status == "DISABLED") break;
+                Assert.Equal("DISABLING", status);
+            }
             var (shard, record) = Assert.Single(await stream.ReadAll());
             var described = (await stream.Describe())["Shards"]!.AsArray().Single(one => $"{one!["ShardId"]}" == shard)!;
             Assert.Equal(SequenceOf(record), $"{described["SequenceNumberRange"]!["EndingSequenceNumber"]}");
@@ -108,7 +114,8 @@ public sealed class StreamsSpec(PortNode node)
         var stream = await TestStream.Create(Port, "misread", "KEYS_ONLY");
         await Put("misread", 1);
         var (shard, record) = Assert.Single(await stream.ReadAll());
-        var (other, iterator) = (stream.Shards.First(one => one != shard), await stream.Iterator(shard, "TRIM_HORIZON"));
+        var other = stream.Shards.First(one => one != shard);
+        var iterator = await stream.Iterator(shard, "TRIM_HORIZON");
         var old = ShardIterator.Parse(iterator) is var parsed ? parsed with { IssuedAt = parsed.IssuedAt - 901 } : null;
         (string Operation, string Body, string Error)[] cases =
         [

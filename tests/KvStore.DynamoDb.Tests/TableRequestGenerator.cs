@@ -51,7 +51,8 @@ internal sealed class TableRequestGenerator(Random random)
     private string Create(string name)
     {
         var isOnDemand = random.Next(2) == 0;
-        var (locals, globals) = (Pick(0, 0, 0, 1, 2, 6), Pick(0, 0, 0, 1, 1, 2, 2, 21));
+        var locals = Pick(0, 0, 0, 1, 2, 6);
+        var globals = Pick(0, 0, 0, 1, 1, 2, 2, 21);
         var attributes = (locals + globals > 0 ? "abc" : "ab")
             .Select(attribute => $"{{'AttributeName':'{attribute}','AttributeType':'{Pick("S", "N", "B")}'}}");
         var throughput = isOnDemand == (random.Next(15) == 0) ? $",{Throughput}" : "";

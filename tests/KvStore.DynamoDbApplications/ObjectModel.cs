@@ -13,7 +13,8 @@ internal sealed class ObjectModel(IAmazonDynamoDB first, IAmazonDynamoDB second)
         for (var number = 1; number <= 5; number++)
             await one.SaveAsync(new Book { Shelf = shelf, Number = number, Price = 9.99m, Authors = ["Ann", "Bob"] });
 
-        var (mine, stale) = (await one.LoadAsync<Book>(shelf, 1), await other.LoadAsync<Book>(shelf, 1));
+        var mine = await one.LoadAsync<Book>(shelf, 1);
+        var stale = await other.LoadAsync<Book>(shelf, 1);
         mine.Price = 12.5m;
         await one.SaveAsync(mine);
         await Expect.FailedCondition(other.SaveAsync(stale));

@@ -25,7 +25,10 @@ internal sealed class AccountLoad : IAsyncDisposable
 
     public AccountLoad(RealCluster cluster, string account, string passwordFile, string authorityFile)
     {
-        (_cluster, _account, _passwordFile, _authorityFile) = (cluster, account, passwordFile, authorityFile);
+        _cluster = cluster;
+        _account = account;
+        _passwordFile = passwordFile;
+        _authorityFile = authorityFile;
         Func<LoadTurns, int, Task>[] clients = [Redis, Redis, Http, Dotnet];
         _rounds = new int[3 * clients.Length];
         _load = new LoadLoop(_rounds.Length);
@@ -63,7 +66,9 @@ internal sealed class AccountLoad : IAsyncDisposable
     /// </summary>
     private async Task Rounds(LoadTurns turns, Func<IEnumerable<(string Key, int Nth)>, Task<bool>> round)
     {
-        for (var (generation, first) = (0, 0); await turns.NextAsync();)
+        var generation = 0;
+        var first = 0;
+        while (await turns.NextAsync())
         {
             var prefix = $"shop:{turns.Client}:{generation}";
             var steps = Enumerable.Range(first, RequestsPerRound / 2).Select(i => ($"{prefix}:{i % Keys}", i / Keys + 1));
@@ -74,7 +79,8 @@ internal sealed class AccountLoad : IAsyncDisposable
             }
             else
             {
-                (generation, first) = (generation + 1, 0);
+                generation++;
+                first = 0;
                 Interlocked.Increment(ref _failures);
             }
         }

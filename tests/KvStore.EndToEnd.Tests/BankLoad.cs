@@ -30,11 +30,13 @@ internal sealed class BankLoad : IAsyncDisposable
     /// </summary>
     public static async Task<long> Verify(BankCluster bank, int node, string[][] confirmed)
     {
-        var (deposits, amount) = (0L, 0L);
+        var deposits = 0L;
+        var amount = 0L;
         for (var account = 0; account < Accounts; account++)
         {
             var events = (await bank.Get(node, $"accounts/{account}/deposits")).EnumerateArray().ToList();
-            var (ids, sum) = (events.ConvertAll(one => one.GetProperty("id").GetString()), events.Sum(AmountOf));
+            var ids = events.ConvertAll(one => one.GetProperty("id").GetString());
+            var sum = events.Sum(AmountOf);
             Assert.Empty(confirmed[account].Except(ids));
             Assert.Distinct(ids);
             // If an account ran twice, some node would reach its stale actor.
@@ -44,7 +46,8 @@ internal sealed class BankLoad : IAsyncDisposable
                 var count = balance.GetProperty("deposits").GetInt32();
                 Assert.Equal((account, via, ids.Count, sum), (account, via, count, AmountOf(balance)));
             }
-            (deposits, amount) = (deposits + ids.Count, amount + sum);
+            deposits += ids.Count;
+            amount += sum;
         }
         await Waiting.Until(
             async () => (await bank.Get(node, "totals")).GetProperty("deposits").GetInt64() >= deposits,

@@ -19,7 +19,8 @@ internal sealed class CountingClients
     /// <summary>Starts one client per port. The nodes at these ports must stay up.</summary>
     public CountingClients(int[] ports, string bucket, string prefix)
     {
-        (_bucket, _port) = (bucket, ports[0]);
+        _bucket = bucket;
+        _port = ports[0];
         _counters = [.. Enumerable.Range(0, Keys)
             .Select(key => ($"{prefix}-{key}", new ConcurrentBag<long>(), new ConcurrentBag<string>()))];
         _load = new LoadLoop(ports.Length);

@@ -22,7 +22,8 @@ internal sealed class Deployment : ProcessCluster
 
     public Deployment(int portOffset, bool isBank, TimeSpan? removeAfter) : base(size: 3, portOffset)
     {
-        (IsBank, _removeAfter) = (isBank, removeAfter);
+        IsBank = isBank;
+        _removeAfter = removeAfter;
         for (var node = 1; node <= MaxInstances; node++) Add(node);
     }
 
@@ -51,11 +52,15 @@ internal sealed class Deployment : ProcessCluster
         else
         {
             instance.ConfigureEnvironment = variables =>
-                (variables["CLUSTER_SEEDS"], variables["CLUSTER_IP"]) = (seeds, $"{AddressOf(node)}");
+            {
+                variables["CLUSTER_SEEDS"] = seeds;
+                variables["CLUSTER_IP"] = $"{AddressOf(node)}";
+            };
             instance.Start(settings: "kv-store.cluster { initial-nodes = 3, membership = automatic }\n"
                 + (_removeAfter is { } wait ? $"kv-store.cluster.remove-after = {wait.TotalSeconds}s" : ""));
         }
-        (_isReady[node], _isWanted[node]) = (false, true);
+        _isReady[node] = false;
+        _isWanted[node] = true;
     }
 
     /// <summary>Takes an instance out of the load balancer, and sends it SIGTERM.</summary>

@@ -71,7 +71,8 @@ internal sealed class DeploymentLoad(Deployment deployment, bool isSteady, Actio
 
     private async Task Run(LoadTurns turns)
     {
-        var (random, written) = (new Random(turns.Client), new List<int>());
+        var random = new Random(turns.Client);
+        var written = new List<int>();
         using var pace = new PeriodicTimer(TimeSpan.FromMilliseconds(40));
         while (await turns.NextAsync() && await pace.WaitForNextTickAsync())
         {

@@ -23,7 +23,8 @@ public sealed partial class DisastersSpec : IDisposable
         const int stored = 4 * Records;
         await using var cluster = await RealCluster.Up(3, Ports);
         await using var data = await Fill(cluster, stored);
-        var (load, written) = (new LoadLoop(1) { Rate = 20 }, stored);
+        var load = new LoadLoop(1) { Rate = 20 };
+        var written = stored;
         data.Nodes = 3;
         load.Start(async turns =>
         {

@@ -62,9 +62,11 @@ internal sealed class DotnetTraffic : IDisposable
         await using var client = await KvClient.ConnectAsync(nodes, new KvClientOptions { ConnectTimeout = Waiting.HangGuard });
         var strong = client.Strong(BucketName.Create(strongBucket));
         using var again = new PeriodicTimer(TimeSpan.FromMilliseconds(250));
-        for (var (step, left) = (0, Keys); await turns.NextAsync() || left-- > 0; step++)
+        var left = Keys;
+        for (var step = 0; await turns.NextAsync() || left-- > 0; step++)
         {
-            var (key, round) = ($"{prefix}-{step % Keys}", step / Keys);
+            var key = $"{prefix}-{step % Keys}";
+            var round = step / Keys;
             var read = await Repaired(() => client.GetAsync(key), result => result.IsKnown);
             Assert.Equal(round, read.Siblings.Select(value => int.Parse(value.Span)).DefaultIfEmpty().Max());
             await Repaired(() => client.PutAsync(key, $"{round + 1}", read.Context), result => result.IsDone);

@@ -16,8 +16,11 @@ internal sealed class DynamoDbProgram : IAsyncDisposable
     private readonly Stopwatch _running = Stopwatch.StartNew();
     private int _rounds;
 
-    public DynamoDbProgram(string name, string[] command, (string Id, string Secret) key) =>
-        (_name, _process) = (name, new ChildProcess(command, Record, start => Isolate(start.Environment, key)));
+    public DynamoDbProgram(string name, string[] command, (string Id, string Secret) key)
+    {
+        _name = name;
+        _process = new ChildProcess(command, Record, start => Isolate(start.Environment, key));
+    }
 
     private int Rounds => Volatile.Read(ref _rounds);
 
@@ -53,7 +56,8 @@ internal sealed class DynamoDbProgram : IAsyncDisposable
     {
         foreach (var name in environment.Keys.Where(IsForSdks).ToList()) environment.Remove(name);
         (environment["AWS_ACCESS_KEY_ID"], environment["AWS_SECRET_ACCESS_KEY"]) = key;
-        (environment["AWS_REGION"], environment["AWS_EC2_METADATA_DISABLED"]) = ("eu-west-1", "true");
+        environment["AWS_REGION"] = "eu-west-1";
+        environment["AWS_EC2_METADATA_DISABLED"] = "true";
         environment["AWS_CONFIG_FILE"] = environment["AWS_SHARED_CREDENTIALS_FILE"] = "/dev/null";
         environment["AWS_PAGER"] = "";
         // A stalled node throttles requests for longer than the SDKs retry by default.

@@ -40,7 +40,8 @@ internal sealed class EveryKindOfData(RealCluster cluster, KvClient client) : IA
 
     public Task Write(int first, int count) => Task.WhenAll(Enumerable.Range(first, count).Select(async number =>
     {
-        var (id, value) = (Key.Of($"id{number}"), ValueOf(number));
+        var id = Key.Of($"id{number}");
+        var value = ValueOf(number);
         foreach (var bucket in Buckets) await Redis(number, bucket, "SET", $"k{number}", value);
         await Table(number, "PutItem", $"\"Item\":{JsonSerializer.Serialize(new { pk = KeyOf(number), v = new { S = value } })}");
         var write = new JournalWrite(id, new UniqueId(1, 1), 1, 1, [new JournalEvent(1, [], Encoding.ASCII.GetBytes(value))]);
@@ -54,7 +55,8 @@ internal sealed class EveryKindOfData(RealCluster cluster, KvClient client) : IA
     /// <summary>Returns the value of each kind, or null where it is missing.</summary>
     public async Task<string?[]> Read(int number)
     {
-        var (id, key) = (Key.Of($"id{number}"), JsonSerializer.Serialize(new { pk = KeyOf(number) }));
+        var id = Key.Of($"id{number}");
+        var key = JsonSerializer.Serialize(new { pk = KeyOf(number) });
         var found = await Table(number, "GetItem", $"\"ConsistentRead\":true,\"Key\":{key}");
         var row = GetRows.ReadReply(await Journal(new GetRows(SliceOf(id), [JournalKeys.Event(id, 1)])))[0];
         return

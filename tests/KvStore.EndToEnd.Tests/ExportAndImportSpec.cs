@@ -112,7 +112,8 @@ public sealed class ExportAndImportSpec : IAsyncLifetime
     {
         await redis.AskAll(
             [["SET", "k0", "replaced"], ["INCR", "k1"], ["SADD", "k3", "replaced"], ["RPUSH", "queue", "replaced"]]);
-        var (first, queue) = (RowsOf(0).Length, JsonSerializer.Serialize(new { key = "queue", type = "list", value = Queue }));
+        var first = RowsOf(0).Length;
+        var queue = JsonSerializer.Serialize(new { key = "queue", type = "list", value = Queue });
         await File.WriteAllLinesAsync(
             In("in.jsonl"),
             [
@@ -123,7 +124,8 @@ public sealed class ExportAndImportSpec : IAsyncLifetime
 
         // Simulates a kill after only the first key was saved: the later writes are resent, and none may count as a new write.
         var saved = JsonObject.Create(Progress(In("kvstore"))!.Value)!;
-        (saved["Keys"], saved["Rows"]) = (1, first);
+        saved["Keys"] = 1;
+        saved["Rows"] = first;
         await File.WriteAllTextAsync(
             Directory.GetFiles(In("kvstore"), "progress", SearchOption.AllDirectories)[0], saved.ToJsonString());
 

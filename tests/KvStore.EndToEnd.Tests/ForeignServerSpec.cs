@@ -70,7 +70,8 @@ public sealed class ForeignServerSpec
 
         public ForeignServer(int port, X509Certificate2 certificate)
         {
-            (_port, _certificate) = (new TcpListener(IPAddress.Loopback, port), certificate);
+            _port = new TcpListener(IPAddress.Loopback, port);
+            _certificate = certificate;
             _port.Start();
             _ = Serve();
         }

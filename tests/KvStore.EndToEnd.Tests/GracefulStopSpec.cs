@@ -52,11 +52,14 @@ public sealed class GracefulStopSpec
     /// </summary>
     private static async Task<int> CountReplies(NetworkStream stream, TaskCompletionSource first)
     {
-        var (bytes, text) = (new byte[4096], new StringBuilder());
+        var bytes = new byte[4096];
+        var text = new StringBuilder();
         try
         {
-            while (await stream.ReadAsync(bytes) is var count and > 0)
+            while (true)
             {
+                var count = await stream.ReadAsync(bytes);
+                if (count == 0) break;
                 text.Append(Encoding.ASCII.GetString(bytes, 0, count));
                 first.TrySetResult();
             }

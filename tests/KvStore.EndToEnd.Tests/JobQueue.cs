@@ -27,7 +27,9 @@ internal sealed class JobQueue : IAsyncDisposable
     /// <summary>Starts a worker at each port, and the producer at the first.</summary>
     public JobQueue(QueueLibrary library, string name, IReadOnlyList<int> ports)
     {
-        (_library, _name, _ports) = (library, name, ports);
+        _library = library;
+        _name = name;
+        _ports = ports;
         _workers = [.. ports.Select(port => Start("worker", port))];
         _producer = Start("producer", ports[0]);
     }

@@ -71,7 +71,8 @@ public sealed class JobQueuesSpec(ITestOutputHelper output)
     /// <summary>A plain join would wait for the killed node to return, because that node has partitions to hand off.</summary>
     private static async Task Replace(NodeGroup group, int killed, int survivor)
     {
-        var (joining, api) = (group.Join(seed: survivor), group[survivor].Api);
+        var joining = group.Join(seed: survivor);
+        var api = group[survivor].Api;
         await RingChanges.UntilStaged(api);
         var id = (await api.Get("ring")).GetProperty("newcomers")[0].GetProperty("node_id").GetString();
         await api.Post($"ring/replace?id={NodeGroup.IdOf(killed)}&by={id}");

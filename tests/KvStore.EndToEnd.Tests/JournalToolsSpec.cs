@@ -58,7 +58,8 @@ public sealed class JournalToolsSpec(ThreeNodes nodes) : SharedClusterSpec(nodes
     public async Task The_web_UI_shows_markup_as_text_and_follows_a_tag()
     {
         await using var app = new JournalApplication(Cluster, "browsed");
-        var (entity, clock) = (app.Start($"{Markup}/?#&"), app.Start("clock"));
+        var entity = app.Start($"{Markup}/?#&");
+        var clock = app.Start("clock");
         await Persist(entity, Json, Markup);
         await Persist(entity, Encoding.UTF8.GetBytes("</pre><script>window.ran=1</script>\u001b\u202e"));
         for (var number = 3; number <= 25; number++) await Persist(entity, new byte[] { 0xFF, 0 }, $"tag-{number}");

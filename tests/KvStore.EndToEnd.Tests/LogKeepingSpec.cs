@@ -26,7 +26,8 @@ public sealed class LogKeepingSpec
 
     private static async Task<ITestFailed> Run(MethodInfo method)
     {
-        var (assembly, run) = (method.Module.Assembly, new NestedRun());
+        var assembly = method.Module.Assembly;
+        var run = new NestedRun();
         var collection = new TestCollection(new TestAssembly(Reflector.Wrap(assembly)), null, "sample");
         var test = new TestMethod(new TestClass(collection, Reflector.Wrap(method.DeclaringType)), Reflector.Wrap(method));
         using var testCase = new XunitTestCase(run, TestMethodDisplay.ClassAndMethod, TestMethodDisplayOptions.None, test);

@@ -21,7 +21,8 @@ public sealed class OldestNodeSpec
         await using var group = await NodeGroup.Up(Nodes, TestPorts.OffsetOf(nameof(OldestNodeSpec)), OneIsEnough);
         var oldest = await Founder(group);
         var others = Enumerable.Range(1, Nodes).Where(number => number != oldest).ToList();
-        var (away, through) = (others[0], others[1]);
+        var away = others[0];
+        var through = others[1];
         await Set(group[through], "before");
         await group[oldest].Kill();
         await group[away].Kill();

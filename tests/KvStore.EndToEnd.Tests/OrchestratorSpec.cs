@@ -96,7 +96,8 @@ public sealed class OrchestratorSpec(ITestOutputHelper output)
     private Task UntilEachHasAll(Deployment cluster, int count) => Until(cluster, cluster.Wanted, async node =>
     {
         var status = await cluster.Api(node).Get("status");
-        var (members, own) = (status.GetProperty("members"), status.GetProperty(cluster.IsBank ? "events" : "keys"));
+        var members = status.GetProperty("members");
+        var own = status.GetProperty(cluster.IsBank ? "events" : "keys");
         return members.GetArrayLength() == 3 && $"{own}" == $"{count}"
             ? null
             : $"it has {own} of {count}, in a ring of {members.GetArrayLength()}";
@@ -107,7 +108,8 @@ public sealed class OrchestratorSpec(ITestOutputHelper output)
 
     private async Task Until(Deployment cluster, int[] nodes, Func<int, Task<string?>> whyNot)
     {
-        var (waited, reportAt) = (Stopwatch.StartNew(), ReportEvery);
+        var waited = Stopwatch.StartNew();
+        var reportAt = ReportEvery;
         using var pace = new PeriodicTimer(TimeSpan.FromMilliseconds(500));
         foreach (var node in nodes)
         {

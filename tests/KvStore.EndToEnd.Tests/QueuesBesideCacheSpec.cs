@@ -61,7 +61,8 @@ public sealed class QueuesBesideCacheSpec(ITestOutputHelper output)
 
     private static async Task Overflow(RespClient cache)
     {
-        var (value, capacity) = (new string('v', ValueBytes), Limit / ValueBytes);
+        var value = new string('v', ValueBytes);
+        var capacity = Limit / ValueBytes;
         for (var page = 0; page < 10 * capacity; page++) await Done(cache, "SET", $"page:{page}", value);
         var keys = 0;
         await Waiting.Until(

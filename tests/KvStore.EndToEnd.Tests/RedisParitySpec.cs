@@ -149,7 +149,8 @@ public sealed class RedisParitySpec : IClassFixture<RedisParitySpec.Both>, IDisp
     /// <summary>Returns the distinct keys of a full SCAN.</summary>
     private static IEnumerable<string> Walk(RawRedis connection, params string[] options)
     {
-        var (cursor, found) = ("0", new List<string>());
+        var cursor = "0";
+        var found = new List<string>();
         do
         {
             var reply = connection.Ask(["SCAN", cursor, .. options]).Split("\r\n", 4);

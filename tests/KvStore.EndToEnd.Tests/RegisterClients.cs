@@ -21,8 +21,13 @@ internal sealed class RegisterClients : IDisposable
     private readonly ConcurrentDictionary<(int Key, ulong Version), long> _values = new();
     private long _done;
 
-    private RegisterClients(IReadOnlyList<int> ports, string bucket, int keys) =>
-        (_ports, _bucket, _keys, _load) = (ports, bucket, keys, new LoadLoop(ports.Count));
+    private RegisterClients(IReadOnlyList<int> ports, string bucket, int keys)
+    {
+        _ports = ports;
+        _bucket = bucket;
+        _keys = keys;
+        _load = new LoadLoop(ports.Count);
+    }
 
     /// <param name="ports">The Redis ports. One client starts at each.</param>
     public static RegisterClients Start(IReadOnlyList<int> ports, string bucket, int keys)

@@ -27,9 +27,11 @@ public sealed class RequestAccountingSpec
         using var connection = await RespClient.Connect(group[1].Ports.Resp);
         // The first write to a partition also elects its leader.
         for (var i = 0; i < Keys; i++) Assert.Equal("OK", (await connection.Ask("SET", $"k{i}", "v")).Text);
-        var (before, stagesBefore) = (await Figures.Of(group), await StageCosts.Of(group));
+        var before = await Figures.Of(group);
+        var stagesBefore = await StageCosts.Of(group);
         for (var i = 0; i < Requests; i++) Assert.Equal("OK", (await connection.Ask("SET", $"k{i % Keys}", "v")).Text);
-        var (after, cost) = (await Figures.Of(group), (await StageCosts.Of(group)).PerRequest(stagesBefore, Requests));
+        var after = await Figures.Of(group);
+        var cost = (await StageCosts.Of(group)).PerRequest(stagesBefore, Requests);
 
         Assert.Equal(Requests, after.Children - before.Children);
         // A request and a reply for each of the two other replicas.

@@ -43,7 +43,8 @@ internal sealed record RequestBurst(string Name, Func<RealCluster, int, int> Por
     {
         using var client = new TcpClient();
         client.Connect(IPAddress.Loopback, port);
-        var (stream, start) = (client.GetStream(), new byte[200]);
+        var stream = client.GetStream();
+        var start = new byte[200];
         try
         {
             var head = Encoding.Latin1.GetString(Bytes, 0, Math.Min(Bytes.Length, 1000));

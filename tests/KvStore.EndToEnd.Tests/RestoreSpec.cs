@@ -80,7 +80,8 @@ public sealed class RestoreSpec(ITestOutputHelper output) : IDisposable
 
     private async Task RefuseWhatNoCopyCovers(RealNode node)
     {
-        var (files, buckets) = (new[] { LargestFile(1), LargestFile(2), LargestFile(0) }, await BucketsOf(node));
+        var files = new[] { LargestFile(1), LargestFile(2), LargestFile(0) };
+        var buckets = await BucketsOf(node);
         foreach (var file in files) File.Move(file, $"{file}.away");
         AssertRefused(await Restore(node), "have no complete, readable copy");
         Assert.Equal(buckets, await BucketsOf(node));
@@ -108,7 +109,8 @@ public sealed class RestoreSpec(ITestOutputHelper output) : IDisposable
 
     private async Task Finish(NodeGroup target)
     {
-        var (again, node) = (await Restore(target[1], "--json"), target.Nodes[^1]);
+        var again = await Restore(target[1], "--json");
+        var node = target.Nodes[^1];
         Assert.True(again.ExitCode == 0, again.Errors);
         var report = JsonSerializer.Deserialize<JsonElement>(again.Output);
         Say($"{report.GetProperty("message")}");
@@ -132,7 +134,8 @@ public sealed class RestoreSpec(ITestOutputHelper output) : IDisposable
 
     private void Damage(int copy)
     {
-        var (path, bytes) = (LargestFile(copy), File.ReadAllBytes(LargestFile(copy)));
+        var path = LargestFile(copy);
+        var bytes = File.ReadAllBytes(LargestFile(copy));
         bytes[bytes.Length / 2] ^= 0xFF;
         File.Delete(path);
         File.WriteAllBytes(path, bytes);

@@ -240,7 +240,8 @@ public sealed class RollingUpgradeSpec(ITestOutputHelper output) : IAsyncLifetim
 
     private static async Task IsRefused(RealNode node, NodeBuild build)
     {
-        var (before, logged) = (await DataDumps.Of(node.Data), node.Log.Length);
+        var before = await DataDumps.Of(node.Data);
+        var logged = node.Log.Length;
         node.Build = build;
         node.Start();
         Assert.NotEqual(0, await node.Ended());

@@ -131,7 +131,8 @@ public sealed class RotationSpec(ITestOutputHelper output) : IAsyncLifetime
     {
         var folder = Path.Combine(_cluster.Folder, "next");
         await Done(Programs.Kv("cert", "ca", "--out", folder));
-        var (old, next) = (await File.ReadAllTextAsync(AuthorityFile), await File.ReadAllTextAsync($"{folder}/ca.pem"));
+        var old = await File.ReadAllTextAsync(AuthorityFile);
+        var next = await File.ReadAllTextAsync($"{folder}/ca.pem");
         await UntilLogged(Nodes, Reloaded, 2, () => Replace(AuthorityFile, $"{old}\n{next}"));
         await load.NextRound();
         await Install(Nodes, folder, "next");

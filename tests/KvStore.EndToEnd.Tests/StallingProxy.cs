@@ -43,8 +43,10 @@ internal sealed class StallingProxy : IDisposable
     private async Task Forward(Stream from, Stream to)
     {
         var buffer = new byte[64 * 1024];
-        while (await from.ReadAsync(buffer) is > 0 and var read)
+        while (true)
         {
+            var read = await from.ReadAsync(buffer);
+            if (read == 0) break;
             if (Interlocked.Add(ref _left, -read) < 0) _stalled.TrySetResult();
             else await to.WriteAsync(buffer.AsMemory(0, read));
         }

@@ -47,7 +47,8 @@ public sealed class StrongTransactionsSpec(ITestOutputHelper output) : IAsyncLif
         }
 
         using var reader = await RespClient.Connect(_group[2].Ports.Resp);
-        var (waiting, done) = (new List<string>(), new List<(int Client, string Job)>());
+        var waiting = new List<string>();
+        var done = new List<(int Client, string Job)>();
         for (var tag = 0; tag < Tags; tag++)
         {
             AssertSum(await reader.Ask(["MGET", .. AccountsOf(tag)]));
@@ -130,7 +131,9 @@ public sealed class StrongTransactionsSpec(ITestOutputHelper output) : IAsyncLif
         var read = await redis.AskAll([["UNWATCH"], ["WATCH", accounts[0], accounts[1]], ["MGET", .. accounts]]);
         if (read.Any(reply => reply.Error is not null)) return false;
         AssertSum(read[2]);
-        var (from, to, amount) = (int.Parse(read[2].Items[0].Text!), int.Parse(read[2].Items[1].Text!), client + 1);
+        var from = int.Parse(read[2].Items[0].Text!);
+        var to = int.Parse(read[2].Items[1].Text!);
+        var amount = client + 1;
         var written = await redis.AskAll(
             [["MULTI"], ["SET", accounts[0], $"{from - amount}"], ["SET", accounts[1], $"{to + amount}"], ["EXEC"]]);
         return written[^1].Items.Count == 2;
@@ -154,7 +157,9 @@ public sealed class StrongTransactionsSpec(ITestOutputHelper output) : IAsyncLif
     {
         for (var round = 0; round < TestLength.Of(1, 3); round++)
         {
-            var (first, second, third) = (round % 3 + 1, (round + 1) % 3 + 1, (round + 2) % 3 + 1);
+            var first = round % 3 + 1;
+            var second = (round + 1) % 3 + 1;
+            var third = (round + 2) % 3 + 1;
             await go();
             await _group[first].Kill();
             await go();

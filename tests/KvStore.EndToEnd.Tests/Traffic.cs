@@ -30,8 +30,11 @@ internal sealed class Traffic : IDisposable
 
     private Traffic(IReadOnlyList<int> ports, int rate, int keys, int clients, string prefix)
     {
-        (_ports, _clients, _prefix) = (ports, clients, prefix);
-        (_tried, _acknowledged) = (new long[keys], new long[keys]);
+        _ports = ports;
+        _clients = clients;
+        _prefix = prefix;
+        _tried = new long[keys];
+        _acknowledged = new long[keys];
         _load = new LoadLoop(clients) { Rate = rate };
     }
 

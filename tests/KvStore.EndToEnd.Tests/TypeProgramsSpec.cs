@@ -45,7 +45,8 @@ public sealed class TypeProgramsSpec(ITestOutputHelper output)
             .ToList();
         try
         {
-            var (expressUrl, store) = (await express.StandardOutput.ReadLineAsync(), redis.GetDatabase());
+            var expressUrl = await express.StandardOutput.ReadLineAsync();
+            var store = redis.GetDatabase();
             for (var user = 0; user < Users; user++) await Prepare(store, user);
             List<Counting> all = [.. browsers.SelectMany((browser, user) => new Counting[]
             {
@@ -101,7 +102,8 @@ public sealed class TypeProgramsSpec(ITestOutputHelper output)
                 Assert.True(
                     told > one.Last && told <= one.Last + 1 + unknown,
                     $"{one.Name}: {told} after {one.Last} and {unknown} unknown steps");
-                (one.Last, unknown) = (told, 0);
+                one.Last = told;
+                unknown = 0;
                 waited.Restart();
                 if (after.IsCompleted) left--;
             }

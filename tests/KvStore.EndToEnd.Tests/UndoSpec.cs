@@ -117,7 +117,8 @@ public sealed partial class UndoSpec : IAsyncLifetime
     private async Task<(long Acknowledged, long Sent)> Serve()
     {
         using var client = await RespClient.Connect(_cluster.RespPort(2));
-        var (acknowledged, sent) = (0L, 0L);
+        var acknowledged = 0L;
+        var sent = 0L;
         await Waiting.Until(async () =>
         {
             if ((await client.Ask("KV.PUT", "door", $"{++sent}", "BUCKET", "locks")).Error is not { } error) acknowledged++;

@@ -70,7 +70,8 @@ public sealed class ApplicationSpec(SharedHosts shared)
     [Fact]
     public async Task A_second_journal_has_its_own_events_snapshots_adapters_and_queries()
     {
-        var (audit, system) = (SharedHosts.Audit, _group[1].System);
+        var audit = SharedHosts.Audit;
+        var system = _group[1].System;
         await _group[0].AskDiary("ordered");
         foreach (var command in (string[])["checked", Diary.Snapshot, "signed"]) await _group[0].AskDiary(command, audit);
 

@@ -22,7 +22,8 @@ public sealed class ClusterBootstrapSpec
     public async Task The_store_forms_with_Akka_Management_and_a_projection_moves_when_its_host_stops()
     {
         await using var group = new HostGroup(3) { Seeds = [] };
-        var (ports, handlers) = (group.Hosts.ToDictionary(host => host, _ => Reserve()), new ConcurrentQueue<TestHost>());
+        var ports = group.Hosts.ToDictionary(host => host, _ => Reserve());
+        var handlers = new ConcurrentQueue<TestHost>();
         group.Application = (akka, host) => Bootstrap(akka, ports[host].Port, ports.Values.Select(one => one.Port))
             .StartActors((ActorSystem system, IActorRegistry _) => Serve(system, ports[host].Port, ports[host].Socket))
             .WithKvStorePersistence()

@@ -50,7 +50,8 @@ public sealed class Counter : ReceivePersistentActor
     /// <summary>Returns the address of the first primary of each entity's events.</summary>
     public static async Task<string[]> Leaders(TestHost host)
     {
-        var (ring, journal) = ((await host.Node()).Ring, await JournalStore.Of(host.System, KvPersistence.JournalId).Open());
+        var ring = (await host.Node()).Ring;
+        var journal = await JournalStore.Of(host.System, KvPersistence.JournalId).Open();
         return
         [
             .. Ids.Select(id => ring.PreferenceList(journal.SliceOf(Key.Of(PersistenceIdOf(id))), ring.Replicas))

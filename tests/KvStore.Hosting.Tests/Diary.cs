@@ -13,7 +13,8 @@ public sealed class Diary : ReceivePersistentActor
 
     public Diary(string journal, string snapshots)
     {
-        (JournalPluginId, SnapshotPluginId) = (journal, snapshots);
+        JournalPluginId = journal;
+        SnapshotPluginId = snapshots;
         Recover<string>(entry => _entries.Add(entry));
         Recover<SnapshotOffer>(offer => _entries.Add($"[{offer.Snapshot}]"));
         Command<SaveSnapshotSuccess>(_ => Reply());

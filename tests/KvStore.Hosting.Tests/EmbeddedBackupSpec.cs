@@ -131,7 +131,8 @@ public sealed class EmbeddedBackupSpec
     public async Task Invalid_options_fail_the_start(string destination, bool isInMemory, string words)
     {
         await using var group = new HostGroup(1);
-        (group[0].Options!.Backup, group[0].Options!.InMemory) = (new KvStoreBackupOptions(destination), isInMemory);
+        group[0].Options!.Backup = new KvStoreBackupOptions(destination);
+        group[0].Options!.InMemory = isInMemory;
         Assert.Contains(words, $"{await Assert.ThrowsAnyAsync<Exception>(group[0].Start)}", StringComparison.Ordinal);
     }
 }

@@ -16,7 +16,8 @@ public sealed class FormationFaultsSpec
         await before.Stop();
 
         await using var after = new HostGroup(2);
-        (after[0].Options, after[1].Options) = (before[0].Options, before[1].Options);
+        after[0].Options = before[0].Options;
+        after[1].Options = before[1].Options;
         await after.Start();
         var node = await after[0].Node();
         await HangGuard.Until(
@@ -50,7 +51,8 @@ public sealed class FormationFaultsSpec
         await group.Start();
         await group.Stop();
         var fresh = group.Add();
-        (fresh.Options!.InitialNodes, group.Seeds) = (1, [fresh.Address]);
+        fresh.Options!.InitialNodes = 1;
+        group.Seeds = [fresh.Address];
         await fresh.Start();
         await fresh.Node();
 

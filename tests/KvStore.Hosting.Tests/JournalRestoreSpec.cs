@@ -135,7 +135,8 @@ public sealed class JournalRestoreSpec : IAsyncLifetime
     public async Task Only_a_projection_that_is_ahead_of_the_restored_journal_has_a_problem()
     {
         await Group.Start();
-        var (level, ahead) = (Counter("level"), Counter("ahead"));
+        var level = Counter("level");
+        var ahead = Counter("ahead");
         await Host.AskDiary("deleted");
         await CatchUp(level);
         await (await level.Journal.Open()).Delete(Key.Of("diary"), to: 1);

@@ -22,13 +22,25 @@ public sealed class OptionsSpec
         ["KvStoreOptions.HttpPort: 70000"] = (options, _) => options.HttpPort = 70_000,
         ["The HTTP port cannot listen"] = (options, taken) => options.HttpPort = taken,
         ["The Redis port cannot listen"] = (options, taken) => options.RedisPort = taken,
-        ["is not loopback"] = (options, taken) => (options.HttpPort, options.ListenAddress) = (taken, "0.0.0.0"),
-        ["is not an IP address"] = (options, taken) => (options.HttpPort, options.ListenAddress) = (taken, "no address"),
+        ["is not loopback"] = (options, taken) =>
+        {
+            options.HttpPort = taken;
+            options.ListenAddress = "0.0.0.0";
+        },
+        ["is not an IP address"] = (options, taken) =>
+        {
+            options.HttpPort = taken;
+            options.ListenAddress = "no address";
+        },
         ["KvStoreOptions.Tls.Key: is not set"] =
             (options, _) => options.Tls = new() { Certificate = $"{options.DataDirectory}.pem" },
         ["set another port in KvStoreOptions.RedisPort."] = (options, taken) => options.RedisPort = taken,
         ["you can set KvStoreOptions.Insecure = true"] =
-            (options, taken) => (options.HttpPort, options.ListenAddress) = (taken, "0.0.0.0"),
+            (options, taken) =>
+            {
+                options.HttpPort = taken;
+                options.ListenAddress = "0.0.0.0";
+            },
         ["KvStoreOptions.ConsolePort: 70000"] = (options, _) => options.ConsolePort = 70_000,
     };
 
@@ -144,8 +156,10 @@ public sealed class OptionsSpec
         const string password = "a \"quoted\" ${pass}\\word";
         await using var group = new HostGroup(1);
         var options = group[0].Options!;
-        (options.InMemory, options.Password) = (true, password);
-        (options.HttpPort, options.ConsolePort) = (FreePorts.Next(), FreePorts.Next());
+        options.InMemory = true;
+        options.Password = password;
+        options.HttpPort = FreePorts.Next();
+        options.ConsolePort = FreePorts.Next();
         await group.Start();
         Assert.Empty(Directory.GetFileSystemEntries(group.Folder));
 
@@ -169,7 +183,8 @@ public sealed class OptionsSpec
         await using var group = new HostGroup(1);
         await KvCommand.Succeeds(group, "cert", "ca");
         await KvCommand.Succeeds(group, "cert", "node", "--name", "one", "--host", "127.0.0.1");
-        var (options, files) = (group[0].Options!, Path.Combine(group.Folder, "tls"));
+        var options = group[0].Options!;
+        var files = Path.Combine(group.Folder, "tls");
         options.HttpPort = FreePorts.Next();
         options.Tls = new() { Certificate = $"{files}/one.pem", Key = $"{files}/one.key", Authority = $"{files}/ca.pem" };
         await group.Start();

@@ -35,7 +35,8 @@ public sealed class SeparateClusterSpec
             .AddInMemoryCollection([new("ContactPoints:0", store.ContactPoints[0]), new("Client:RequestTimeout", "0:0:2")]);
         await using var services = new ServiceCollection().AddLogging()
             .AddKvStoreClient().Bind(configuration.Build()).Services.BuildServiceProvider();
-        var (client, health) = (services.GetRequiredService<KvClient>(), services.GetRequiredService<HealthCheckService>());
+        var client = services.GetRequiredService<KvClient>();
+        var health = services.GetRequiredService<HealthCheckService>();
         Assert.Equal(TimeSpan.FromSeconds(2), client.Options.RequestTimeout);
         // The client connects in the background, which can take longer than the two seconds of a check.
         using var tooLong = new CancellationTokenSource(HangGuard.Timeout);

@@ -26,8 +26,12 @@ public sealed class SharedHosts : IAsyncLifetime, ICollectionFixture<SharedHosts
     public Task InitializeAsync()
     {
         foreach (var options in Group.Hosts.Select(host => host.Options!))
-            (options.HttpPort, options.ConsolePort) = (FreePorts.Next(), FreePorts.Next());
-        (Group[0].Options!.RedisPort, Group[0].Options!.Rack) = (FreePorts.Next(), "east");
+        {
+            options.HttpPort = FreePorts.Next();
+            options.ConsolePort = FreePorts.Next();
+        }
+        Group[0].Options!.RedisPort = FreePorts.Next();
+        Group[0].Options!.Rack = "east";
         Group.Application = (akka, host) =>
         {
             var lease = new KvStoreLeaseOptions { Bucket = "our-leases" };

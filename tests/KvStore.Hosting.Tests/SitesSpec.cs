@@ -20,7 +20,11 @@ public sealed class SitesSpec
         Assert.Equal((RingEpoch.First, "east west"), (ring.Epoch, string.Join(' ', ring.Sites)));
         await group[0].Client.Bucket<string>().SetAsync("fruit", "apple");
 
-        static void Place(TestHost host, string site) =>
-            (host.Options!.InitialNodes, host.Options.Rack, host.Options.Sites) = (1, site, ["east", "west"]);
+        static void Place(TestHost host, string site)
+        {
+            host.Options!.InitialNodes = 1;
+            host.Options.Rack = site;
+            host.Options.Sites = ["east", "west"];
+        }
     }
 }

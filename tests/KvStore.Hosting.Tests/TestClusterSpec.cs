@@ -63,7 +63,8 @@ public sealed class TestClusterSpec
     {
         await using var cluster = await KvTestCluster.StartAsync(5, Patient);
         await cluster.Client.EnsureBucketAsync("counts", BucketPolicy.Strong);
-        var (counts, round) = (cluster.Client.Bucket<int>("counts"), 0);
+        var counts = cluster.Client.Bucket<int>("counts");
+        var round = 0;
         await Count();
         await cluster.StopAsync(0);
         await Count();

@@ -27,7 +27,8 @@ public sealed class AkkaLogFilterSpec() : ActorSpec(ConfigurationFactory.ParseSt
         var filter = Kv.LogFilter().CreateEvaluator();
         Sys.EventStream.Subscribe(TestActor, typeof(LogEvent));
         var nobody = new RemotingNetwork(Sys).At(Address.Parse("akka.tcp://kv@127.0.0.1:1"), "/user/kv");
-        var (attempts, kept) = (0, new List<string>());
+        var attempts = 0;
+        var kept = new List<string>();
 
         AwaitCondition(() =>
         {

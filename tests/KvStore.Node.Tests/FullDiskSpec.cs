@@ -55,7 +55,8 @@ public sealed class FullDiskSpec()
     public async Task A_node_that_cannot_store_its_ring_starts_when_there_is_space()
     {
         // The reserve does not fit, and the log takes only the first two writes, which precede that of the ring.
-        var (syncs, hasSpace) = (0, new TaskCompletionSource());
+        var syncs = 0;
+        var hasSpace = new TaskCompletionSource();
         var files = new FaultyFileSystem(new MemoryFileSystem { CapacityBytes = 8 << 20 });
         files.Plan = call =>
         {

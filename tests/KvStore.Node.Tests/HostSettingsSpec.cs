@@ -30,7 +30,8 @@ public sealed class HostSettingsSpec
         + "snapshot-store.plugin = \"akka.persistence.snapshot-store.inmem\" }")]
     public async Task A_node_starts_twice_and_serves_and_no_message_is_left_unhandled(string own)
     {
-        var (files, unhandled) = (new MemoryFileSystem(), new List<object>());
+        var files = new MemoryFileSystem();
+        var unhandled = new List<object>();
         for (var start = 0; start < 2; start++)
         {
             using var system = ActorSystem.Create(
@@ -38,7 +39,8 @@ public sealed class HostSettingsSpec
             var listener = system.ActorOf(Props.Create(() => new Listener(unhandled)));
             system.EventStream.Subscribe(listener, typeof(UnhandledMessage));
             var node = await TestNodes.Start(system, init: start == 0, files).WaitAsync(Timeout);
-            var (request, budget) = (new RequestId(1, (ulong)start + 1), TimeSpan.FromSeconds(30));
+            var request = new RequestId(1, (ulong)start + 1);
+            var budget = TimeSpan.FromSeconds(30);
             var put = new ClientProtocol.Put(request, Fruit, "apple"u8.ToArray(), budget);
             Assert.Equal(RequestResult.Done, (await node.Coordinator.Ask<ClientProtocol.PutDone>(put, Timeout)).Result);
             var get = new ClientProtocol.Get(request, Fruit, budget);

@@ -102,7 +102,8 @@ public sealed class LogShardSpec() : ActorSpec(TestNodes.ConfigOf(TestNodes.Alon
         var create = new BucketChange.Create(Bucket, BucketPolicy.Strong, Quorum.OfMajorities(1, sloppy: false));
         Assert.Null(BucketCatalogue.New(Quorum.Create(1, 1, 1)).Apply(create, RingEpoch.First, replicas: 1, out var buckets));
         var node = await TestNodes.Start(Sys, files: new MemoryFileSystem(), buckets: buckets);
-        var (settings, ring) = (node.Settings, new CurrentRing());
+        var settings = node.Settings;
+        var ring = new CurrentRing();
         Assert.NotEqual(node.Ring.PartitionOf(First), node.Ring.PartitionOf(Second));
         ring.Publish(node.Ring);
         _context = new RequestContext(

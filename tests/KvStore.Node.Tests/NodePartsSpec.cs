@@ -25,7 +25,8 @@ public sealed class NodePartsSpec() : ActorSpec(TestNodes.ConfigOf(Configuration
     [Fact]
     public async Task The_ring_owner_actor_votes_again_after_its_journal_has_failed()
     {
-        var (files, held) = (new FaultyFileSystem(new MemoryFileSystem()), new ManualResetEventSlim());
+        var files = new FaultyFileSystem(new MemoryFileSystem());
+        var held = new ManualResetEventSlim();
         using var released = held;
         var node = await TestNodes.Start(Sys, files: files);
         node.RingOwner.Tell(BackoffSupervisor.GetCurrentChild.Instance, TestActor);

@@ -32,7 +32,8 @@ public sealed class RemoteStopSpec
     [InlineData(BuiltIn)]
     public async Task Another_system_can_stop_the_actors_of_the_application_but_not_those_of_the_node(string transport)
     {
-        var (id, port) = (new NodeId(1, 1), FreePorts.Next());
+        var id = new NodeId(1, 1);
+        var port = FreePorts.Next();
         using var host = ActorSystem.Create("shop", ConfigurationFactory.ParseString($$"""
             kv-store.node.id = "{{id}}"
             kv-store.cluster { members = ["{{id}}@127.0.0.1:{{port}}"], partitions = 64 }
@@ -96,7 +97,8 @@ public sealed class RemoteStopSpec
     /// <summary>These system messages follow the refused ones in the same sequence.</summary>
     private static async Task AssertApplicationWorks(ActorSystem host, ActorSystem other)
     {
-        var (first, second) = (host.ActorOf(Props.Empty, "kv-cart"), host.ActorOf(Props.Empty, "worker-1"));
+        var first = host.ActorOf(Props.Empty, "kv-cart");
+        var second = host.ActorOf(Props.Empty, "worker-1");
         ((IInternalActorRef)await other.ActorSelection($"{AddressOf(host)}/user/kv-cart").ResolveOne(Soon)).Stop();
         other.ActorSelection($"{AddressOf(host)}/user/worker-*").Tell(PoisonPill.Instance);
         await Task.WhenAll(first.WatchAsync(), second.WatchAsync()).WaitAsync(Soon);

@@ -61,7 +61,8 @@ public sealed class StaticRingSpec
     [InlineData(5)]
     public void A_cluster_founded_at_a_lower_cluster_version_keeps_its_first_ring_when_its_nodes_are_upgraded(int version)
     {
-        var (settings, startup) = (Settings(Members), new NodeStartup(NodeId.None));
+        var settings = Settings(Members);
+        var startup = new NodeStartup(NodeId.None);
         var founded = StaticRing.Of(settings, startup with { Highest = version }, ClusterId.None);
         Assert.Equal(ClusterVersion.Lowest, founded.Level);
         Assert.NotEqual(StaticRing.Of(settings).Cluster, founded.Cluster);
@@ -71,7 +72,8 @@ public sealed class StaticRingSpec
     [Fact]
     public void Founders_must_agree_on_the_split_brain_protection_whatever_is_set_later()
     {
-        var (settings, startup) = (Settings(Members), new NodeStartup(NodeId.None));
+        var settings = Settings(Members);
+        var startup = new NodeStartup(NodeId.None);
         var founded = StaticRing.Of(Settings(Members, "kv-store.cluster.split-brain-protection = off"));
         Assert.False(founded.Buckets.Definitions[0].SplitBrainProtection);
         Assert.True(StaticRing.Of(settings).Buckets.Definitions[0].SplitBrainProtection);

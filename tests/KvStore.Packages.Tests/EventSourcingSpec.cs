@@ -124,7 +124,8 @@ public sealed class EventSourcingSpec(PackedPackages packages)
         await using var database = NpgsqlDataSource.Create(server.ConnectionString);
         await using (var create = database.CreateCommand(SqlTables)) await create.ExecuteNonQueryAsync();
         var page = await File.ReadAllLinesAsync(Path.Combine(FreshUser.Repository, "docs/clients/sql-migration.md"));
-        var (events, offset) = (await Does("kv journal events till-1"), await ProjectedOffset());
+        var events = await Does("kv journal events till-1");
+        var offset = await ProjectedOffset();
 
         Assert.Contains("is SQL offset 3", await Does(Step("kv journal export")), StringComparison.Ordinal);
         await Does("kv bucket drop journal && kv bucket drop projection-sales");

@@ -40,7 +40,8 @@ internal sealed class FreshUser : IDisposable
     {
         var home = Environment.GetEnvironmentVariable("DOTNET_CLI_HOME")
             ?? Environment.GetFolderPath(Environment.SpecialFolder.UserProfile);
-        var (from, to) = (Path.Combine(home, ".nuget", "NuGet"), Path.Combine(Home, ".nuget", "NuGet"));
+        var from = Path.Combine(home, ".nuget", "NuGet");
+        var to = Path.Combine(Home, ".nuget", "NuGet");
         Directory.CreateDirectory(to);
         if (!Directory.Exists(from)) return;
         foreach (var file in Directory.GetFiles(

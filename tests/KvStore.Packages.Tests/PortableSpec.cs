@@ -11,7 +11,8 @@ public sealed class PortableSpec(PackedPackages packages)
     [Fact]
     public async Task The_tool_runs_the_quick_start_and_its_commands_on_files_and_processes()
     {
-        var (tools, folder) = (_user.NewFolder("portable tools"), _user.NewFolder("portable cluster"));
+        var tools = _user.NewFolder("portable tools");
+        var folder = _user.NewFolder("portable cluster");
         await _user.Does(tools, "dotnet tool install KvStore.Tool --tool-path .");
 
         await _user.Does(folder, $"KV_PORTABLE=1 '{FreshUser.Repository}/eng/check-tool' '{tools}/kv' {Readme.PortOffset}");

@@ -47,8 +47,10 @@ public sealed class PrecompiledSpec(PackedPackages packages)
     [Fact]
     public async Task Without_the_compiler_the_step_says_so_and_changes_nothing()
     {
-        var (folder, empty) = (packages.FreshUser.NewFolder("portable"), packages.FreshUser.NewFolder("no packages"));
-        var (original, copy) = (typeof(PrecompiledSpec).Assembly.Location, Path.Combine(folder, "Some.dll"));
+        var folder = packages.FreshUser.NewFolder("portable");
+        var empty = packages.FreshUser.NewFolder("no packages");
+        var original = typeof(PrecompiledSpec).Assembly.Location;
+        var copy = Path.Combine(folder, "Some.dll");
         File.Copy(original, copy);
 
         var (_, errors) = await Shell.Run(

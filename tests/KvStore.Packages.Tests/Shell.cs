@@ -14,7 +14,8 @@ internal static class Shell
     {
         using var shell = Process.Start(Bash(folder, ["-c", line], setUp))!;
         shell.StandardInput.Close();
-        var (output, errors) = (shell.StandardOutput.ReadToEndAsync(), shell.StandardError.ReadToEndAsync());
+        var output = shell.StandardOutput.ReadToEndAsync();
+        var errors = shell.StandardError.ReadToEndAsync();
         using var tooLong = new CancellationTokenSource(Timeout);
         try
         {

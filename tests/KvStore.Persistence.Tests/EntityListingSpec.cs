@@ -30,7 +30,8 @@ public sealed class EntityListingSpec
     public async Task The_pages_list_each_id_once_also_if_it_has_only_snapshots(string prefix, int limit)
     {
         var start = Encoding.UTF8.GetBytes(prefix);
-        var (listing, found) = (new EntityListing(new JournalReader(BucketName.Default, Layout, Answer), start), new List<Key>());
+        var listing = new EntityListing(new JournalReader(BucketName.Default, Layout, Answer), start);
+        var found = new List<Key>();
         for (byte[]? position = []; position is not null;)
         {
             (var page, position) = await listing.Page(position, limit);

@@ -23,7 +23,8 @@ public sealed class LeaseSpec(SharedCluster shared) : TestKit
     public async Task One_owner_at_a_time_holds_a_lease_and_each_has_a_higher_token()
     {
         var system = NewSystem();
-        var (anna, ben) = (LeaseOf(system, "turns", "anna"), LeaseOf(system, "turns", "ben"));
+        var anna = LeaseOf(system, "turns", "anna");
+        var ben = LeaseOf(system, "turns", "ben");
         Assert.True(await anna.Acquire(_ => TestActor.Tell("lost")) && await anna.Acquire() && anna.CheckLease());
         Assert.False(await ben.Acquire() || ben.CheckLease());
         var token = anna.FencingToken;
@@ -51,7 +52,8 @@ public sealed class LeaseSpec(SharedCluster shared) : TestKit
     [Fact]
     public async Task Only_the_resolvers_lease_expires_by_itself_after_three_timeouts()
     {
-        var (system, began) = (NewSystem("bucket = expiring", Resolver), DateTimeOffset.UtcNow.AddSeconds(-1));
+        var system = NewSystem("bucket = expiring", Resolver);
+        var began = DateTimeOffset.UtcNow.AddSeconds(-1);
 
         var writtenAt = DateTimeOffset.FromUnixTimeMilliseconds(await ExpiryOf("app-akka-sbr")).AddHours(-3);
 

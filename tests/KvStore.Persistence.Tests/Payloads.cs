@@ -25,7 +25,7 @@ public sealed class NoteSerializer(ExtendedActorSystem system) : SerializerWithS
     public override string Manifest(object o) => "v2";
 
     public override byte[] ToBinary(object obj) =>
-        obj is Note { Text: not "bad" and var text } ? Encoding.UTF8.GetBytes(text) : throw new NotSupportedException();
+        obj is Note { Text: not "bad" } note ? Encoding.UTF8.GetBytes(note.Text) : throw new NotSupportedException();
 
     public override object FromBinary(byte[] bytes, string manifest) => new Note($"{Encoding.UTF8.GetString(bytes)} {manifest}");
 }

@@ -41,7 +41,8 @@ public abstract class PluginSpec(KvTestCluster cluster, string settings = "") : 
     /// <summary>Returns the reply for each event.</summary>
     protected async Task<List<object>> Send(ActorSystem system, params AtomicWrite[] writes)
     {
-        var (probe, replies) = (CreateTestProbe(system), new List<object>());
+        var probe = CreateTestProbe(system);
+        var replies = new List<object>();
         PluginsOf(system).JournalFor("").Tell(new WriteMessages(writes, probe, actorInstanceId: 1));
         await probe.ExpectMsgAsync<object>(reply => reply is WriteMessagesSuccessful or WriteMessagesFailed);
         while (replies.Count < writes.Sum(write => write.Size)) replies.Add(await probe.ExpectMsgAsync<object>());
@@ -54,7 +55,8 @@ public abstract class PluginSpec(KvTestCluster cluster, string settings = "") : 
     protected async Task<(List<IPersistentRepresentation> Events, long Highest)> Replay(
         string id, long from = 1, long to = long.MaxValue, long max = long.MaxValue, ActorSystem? system = null)
     {
-        var (probe, events) = (CreateTestProbe(system ??= Sys), new List<IPersistentRepresentation>());
+        var probe = CreateTestProbe(system ??= Sys);
+        var events = new List<IPersistentRepresentation>();
         PluginsOf(system).JournalFor("").Tell(new ReplayMessages(from, to, max, id, probe));
         while (true)
         {

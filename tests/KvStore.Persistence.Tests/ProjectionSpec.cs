@@ -245,7 +245,9 @@ public sealed class ProjectionSpec(SharedCluster shared) : PluginSpec(shared.Nod
     public async Task The_lag_of_a_blocked_handler_is_a_metric_and_the_actor_repeats_a_failure()
     {
         await Write("a", 1, 1, 1);
-        var (lag, calls, blocked) = (0L, 0, new TaskCompletionSource());
+        var lag = 0L;
+        var calls = 0;
+        var blocked = new TaskCompletionSource();
         using var metrics = new MeterListener();
         metrics.InstrumentPublished = (instrument, listener) =>
         {
@@ -271,7 +273,8 @@ public sealed class ProjectionSpec(SharedCluster shared) : PluginSpec(shared.Nod
     [Trait("Run", "Release")]
     public async Task Spans_name_the_work_and_waiting_for_events_has_none()
     {
-        var (spans, bucket) = (new ConcurrentQueue<string>(), Bucket);
+        var spans = new ConcurrentQueue<string>();
+        var bucket = Bucket;
         using var listener = new ActivityListener
         {
             ShouldListenTo = source => source.Name.StartsWith("KvStore.", StringComparison.Ordinal),

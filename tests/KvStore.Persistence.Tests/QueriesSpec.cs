@@ -109,8 +109,9 @@ public sealed class QueriesSpec(SharedCluster shared) : PluginSpec(shared.Nodes,
     public async Task Live_queries_deliver_old_and_new_events_once()
     {
         await Write("a", 1, new Tagged(1, ["t"]));
-        var (byTag, all, ids) = (Probe(Queries.EventsByTag("t", null)), Probe(Queries.AllEvents(Offset.Sequence(1))),
-            Probe(Queries.PersistenceIds()));
+        var byTag = Probe(Queries.EventsByTag("t", null));
+        var all = Probe(Queries.AllEvents(Offset.Sequence(1)));
+        var ids = Probe(Queries.PersistenceIds());
         var byId = Probe(Queries.EventsByPersistenceId("b", 0, 2));
         Assert.Equal("a", await ids.Request(9).ExpectNextAsync());
         Assert.Equal(1, (await byTag.Request(9).ExpectNextAsync()).Event);

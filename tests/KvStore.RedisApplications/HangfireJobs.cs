@@ -26,7 +26,9 @@ public static class HangfireJobs
 
     internal static async Task Produce(string address, string queue)
     {
-        var (storage, stopped, pending) = (Connect(address), InputClosed(), new Queue<(long N, string Id)>());
+        var storage = Connect(address);
+        var stopped = InputClosed();
+        var pending = new Queue<(long N, string Id)>();
         var client = new BackgroundJobClient(storage);
         for (var next = 0L; !stopped.IsCompleted; next++)
         {

@@ -12,7 +12,8 @@ internal static class ReaderWriterLocks
     {
         var connections = await Task.WhenAll(addresses.Select(address => ConnectionMultiplexer.ConnectAsync(address)));
         var databases = Array.ConvertAll(connections, connection => connection.GetDatabase());
-        var (first, last) = (LockIn(databases[0]), LockIn(databases[^1]));
+        var first = LockIn(databases[0]);
+        var last = LockIn(databases[^1]);
         await using (await first.AcquireReadLockAsync(Polling.Patience))
         await using (await last.AcquireReadLockAsync(Polling.Patience))
             Require(await last.TryAcquireWriteLockAsync() is null, "readers exclude a writer");

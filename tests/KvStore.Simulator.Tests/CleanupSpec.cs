@@ -22,7 +22,8 @@ public sealed class CleanupSpec
     {
         using var world = new World(SimulationOptions.Draw(1, "leftovers"));
         var cluster = new SimulatedCluster(world, nodes: 3);
-        var (moved, held) = (0L, 0L);
+        var moved = 0L;
+        var held = 0L;
         world.Run(async () =>
         {
             await cluster.StartAll();

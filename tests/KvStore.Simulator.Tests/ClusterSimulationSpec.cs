@@ -91,7 +91,8 @@ public sealed class ClusterSimulationSpec
         static List<string> Records()
         {
             using var world = new World(new SimulationOptions());
-            var (cluster, found) = (new SimulatedCluster(world, nodes: 1), new List<string>());
+            var cluster = new SimulatedCluster(world, nodes: 1);
+            var found = new List<string>();
             world.Run(async () =>
             {
                 await cluster.StartAll();

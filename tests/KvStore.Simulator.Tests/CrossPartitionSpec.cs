@@ -149,7 +149,8 @@ public sealed class CrossPartitionSpec : IDisposable
     [Fact]
     public void A_plain_write_succeeds_while_transactions_keep_reserving_its_key() => Run(async () =>
     {
-        var (keys, isWriting) = (await NewKeys(2), true);
+        var keys = await NewKeys(2);
+        var isWriting = true;
         var transactions = Task.WhenAll(Enumerable.Range(0, 6).Select(async client =>
         {
             while (isWriting) await _session.Send(client % 3, [["INCR", keys[0]], ["INCR", keys[1]]]);
@@ -259,7 +260,8 @@ public sealed class CrossPartitionSpec : IDisposable
     private void Run(Func<Task> test)
     {
         _cluster = new SimulatedCluster(_world, nodes: 3);
-        (_client, _session) = (new SingleAttempts(_world, _cluster), new CrossPartitionSession(_world, _cluster));
+        _client = new SingleAttempts(_world, _cluster);
+        _session = new CrossPartitionSession(_world, _cluster);
         _world.Run(async () =>
         {
             await _cluster.StartAll();
@@ -295,7 +297,8 @@ public sealed class CrossPartitionSpec : IDisposable
     /// </summary>
     private async Task<string[]> CrashLeaderAfterOneCopy(int part, int reached, int missed)
     {
-        var (ring, leader) = (_cluster.Ring(A)!, _cluster.Node(A)!.Settings.Id);
+        var ring = _cluster.Ring(A)!;
+        var leader = _cluster.Node(A)!.Settings.Id;
         string[] keys =
         [
             .. KeysApart(ring, "key", 20).Where(key => ring.PreferenceList(KeyOf(key), 3).Primaries[0] == leader).Take(2)

@@ -91,7 +91,9 @@ public sealed class DecisionsSpec : IDisposable
     {
         HashSet<NodeId> lost = [_cluster.Node(1)!.Settings.Id, _cluster.Node(2)!.Settings.Id];
         var decider = Ring.Partitions.First(partition => lost.IsSubsetOf(Ring.PreferenceList(partition, 3).Primaries));
-        var (decided, open, owner) = (Begin(decider), Begin(decider), _cluster.Node(0)!.RingOwner);
+        var decided = Begin(decider);
+        var open = Begin(decider);
+        var owner = _cluster.Node(0)!.RingOwner;
         await Propose(decided, Commit);
         await _world.Delay(2 * Second);
         foreach (var node in (int[])[1, 2]) _cluster.Crash(node, CrashKind.Reset);
@@ -134,7 +136,8 @@ public sealed class DecisionsSpec : IDisposable
 
     private async Task<TransactionDecision> Propose(TransactionName name, TransactionDecision proposal)
     {
-        var (key, request) = (PartitionKeys.Of(name.Decider, Ring.PartitionCount), new Decide([(name, proposal)]).Encode());
+        var key = PartitionKeys.Of(name.Decider, Ring.PartitionCount);
+        var request = new Decide([(name, proposal)]).Encode();
         var command = new InternalCommand(new ClientProtocol.RunCommand(new RequestId(8, ++_last), key, request, 5 * Second));
         var done = await _cluster.Coordinator(0)!.Ask<ClientProtocol.CommandDone>(command, Timeout.InfiniteTimeSpan);
         Assert.Equal((RequestResult.Done, CommandFailure.None), (done.Result, done.Failure));

@@ -170,7 +170,8 @@ public sealed class DiskHealingSpec
     private void Run(int nodes, Func<Task> test)
     {
         using var world = new World(new SimulationOptions { MaxSteps = 1_000_000 });
-        (_world, _cluster) = (world, new SimulatedCluster(world, nodes) { WrapFiles = WithFailingReads });
+        _world = world;
+        _cluster = new SimulatedCluster(world, nodes) { WrapFiles = WithFailingReads };
         _cold = new ColdKeys(world, _cluster);
         world.Run(async () =>
         {

@@ -14,7 +14,11 @@ internal sealed class ExpiryCluster
 {
     private ulong _sessions;
 
-    private ExpiryCluster(World world, SimulatedCluster cluster) => (World, Cluster) = (world, cluster);
+    private ExpiryCluster(World world, SimulatedCluster cluster)
+    {
+        World = world;
+        Cluster = cluster;
+    }
 
     public World World { get; }
 

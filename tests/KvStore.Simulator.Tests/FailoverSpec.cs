@@ -43,7 +43,10 @@ public sealed class FailoverSpec : IDisposable
         var keys = new List<(BucketKey Value, BucketKey Deleted, BucketKey Counter, BucketKey Text)>();
         foreach (var instant in Instants)
         {
-            var (value, deleted, counter, text) = (KeyOfA(), KeyOfA(), KeyOfA(), KeyOfA());
+            var value = KeyOfA();
+            var deleted = KeyOfA();
+            var counter = KeyOfA();
+            var text = KeyOfA();
             keys.Add((value, deleted, counter, text));
             foreach (var key in new[] { value, deleted, counter, text }) (await _client.Run(B, key, "STRLEN")).Done();
             var inFlight = Task.WhenAll(
@@ -155,7 +158,8 @@ public sealed class FailoverSpec : IDisposable
     [Fact]
     public void A_repeated_write_stops_waiting_for_a_primary_that_turns_out_to_be_slow() => Run(async () =>
     {
-        var (key, budget) = (KeyOfA(), TimeSpan.FromSeconds(5));
+        var key = KeyOfA();
+        var budget = TimeSpan.FromSeconds(5);
         (await _client.Set(A, key, "0")).Done();
         var term = await PromisedBy(A, key);
         var put = new ClientProtocol.Put(new RequestId(99, 1), key, "1"u8.ToArray(), budget);
@@ -171,7 +175,8 @@ public sealed class FailoverSpec : IDisposable
     [Fact]
     public void A_repeated_write_does_not_undo_a_later_one_that_the_new_leader_has_missed() => Run(async () =>
     {
-        var (key, budget) = (KeyOfA(), TimeSpan.FromSeconds(5));
+        var key = KeyOfA();
+        var budget = TimeSpan.FromSeconds(5);
         var next = IndexOf(_cluster.Ring(A)!.PreferenceList(key, 3).Primaries[1]);
         var put = new ClientProtocol.Put(new RequestId(99, 1), key, "1"u8.ToArray(), budget);
         await _cluster.Stop(next);
@@ -195,7 +200,8 @@ public sealed class FailoverSpec : IDisposable
     [InlineData(true)]
     public void A_repeated_write_is_not_applied_if_the_primaries_have_forgotten_their_requests(bool byFlush) => Run(async () =>
     {
-        var (key, budget) = (KeyOfA(), TimeSpan.FromSeconds(5));
+        var key = KeyOfA();
+        var budget = TimeSpan.FromSeconds(5);
         var put = new ClientProtocol.Put(new RequestId(99, 1), key, "1"u8.ToArray(), budget);
         var sentAt = _world.Now;
         await _cluster.Coordinator(A)!.Ask<ClientProtocol.PutDone>(put, Timeout.InfiniteTimeSpan);
@@ -375,7 +381,8 @@ public sealed class FailoverSpec : IDisposable
 
     private void Inflict(Fault fault)
     {
-        var (a, others) = (_cluster.Machine(A), new[] { _cluster.Machine(B), _cluster.Machine(C) });
+        var a = _cluster.Machine(A);
+        var others = new[] { _cluster.Machine(B), _cluster.Machine(C) };
         if (fault == Fault.Freeze) a.Pause();
         else if (fault == Fault.CannotSend) _world.Network.CutOneWay(a, others);
         else foreach (var other in others) _world.Network.CutOneWay(other, [a]);

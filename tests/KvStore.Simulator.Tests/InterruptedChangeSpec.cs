@@ -61,8 +61,8 @@ public sealed class InterruptedChangeSpec
         Run(kind, (ulong)((int)phase * 10 + victim), async (world, cluster) =>
         {
             var via = victim == 0 ? 1 : 0;
-            var (clients, strong) =
-                (new Clients(world, cluster, clients: 2, keys: 4), new RegisterClients(world, cluster, clients: 2, keys: 4));
+            var clients = new Clients(world, cluster, clients: 2, keys: 4);
+            var strong = new RegisterClients(world, cluster, clients: 2, keys: 4);
             await strong.Run(4);
             await Stage(world, cluster, kind);
             var load = Task.WhenAll(clients.Run(40), strong.Run(30));

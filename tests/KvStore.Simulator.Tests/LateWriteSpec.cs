@@ -20,7 +20,9 @@ public sealed class LateWriteSpec
         ExpiryCluster.Run(async test =>
         {
             var primaries = test.PrimariesOf(ExpiryCluster.KeyOf(bucket, "lock"));
-            var (absent, fast, follower) = (primaries[0], primaries[1], primaries[2]);
+            var absent = primaries[0];
+            var fast = primaries[1];
+            var follower = primaries[2];
 
             // With a single peer, the clock is not corrected.
             test.Cluster.Crash(absent, CrashKind.Reset);
@@ -39,7 +41,9 @@ public sealed class LateWriteSpec
         ExpiryCluster.Run(async test =>
         {
             var primaries = test.PrimariesOf(ExpiryCluster.KeyOf("lww", "lock"));
-            var (absent, fast, follower) = (primaries[0], primaries[1], primaries[2]);
+            var absent = primaries[0];
+            var fast = primaries[1];
+            var follower = primaries[2];
             test.Cluster.Crash(absent, CrashKind.Reset);
             test.Cluster.Crash(fast, CrashKind.Reset);
             test.Cluster.Machine(fast).ClockOffset = TimeSpan.FromSeconds(50);

@@ -38,7 +38,8 @@ public sealed class LinkLoadSpec
     {
         using var world = new World(options);
         var cluster = new SimulatedCluster(world, 3);
-        var (messages, items) = (0L, 0L);
+        var messages = 0L;
+        var items = 0L;
         world.Run(async () =>
         {
             await cluster.StartAll();
@@ -48,7 +49,8 @@ public sealed class LinkLoadSpec
             var before = Total(cluster);
             await RunClients(firstRequest: 1 + Operations);
             var after = Total(cluster);
-            (messages, items) = (after.Messages - before.Messages, after.Items - before.Items);
+            messages = after.Messages - before.Messages;
+            items = after.Items - before.Items;
         });
         return (messages / (double)Operations, items / (double)Operations);
 

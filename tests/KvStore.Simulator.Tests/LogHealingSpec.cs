@@ -81,7 +81,8 @@ public sealed class LogHealingSpec : IDisposable
     /// <summary>Returns the writes that put the log back as it is now.</summary>
     private WriteBatch SnapshotOfLog(int node)
     {
-        var (batch, end) = (new WriteBatch(), _keys.Row([0xFF]));
+        var batch = new WriteBatch();
+        var end = _keys.Row([0xFF]);
         batch.DeleteRange(_keys.State, end);
         using var stored = Disk(node).Store.NewIterator(new IterateOptions { LowerBound = _keys.State, UpperBound = end });
         for (stored.SeekToFirst(); stored.Valid; stored.Next()) batch.Put(stored.Key, stored.Value);

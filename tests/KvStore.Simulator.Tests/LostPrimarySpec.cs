@@ -37,7 +37,9 @@ public sealed class LostPrimarySpec
     {
         using var world = new World(SimulationOptions.Draw((ulong)seed, "lost owner"));
         var cluster = new SimulatedCluster(world, nodes);
-        var (before, after, copies) = (0L, 0L, 0L);
+        var before = 0L;
+        var after = 0L;
+        var copies = 0L;
         world.Run(async () =>
         {
             await cluster.StartAll();

@@ -29,7 +29,8 @@ public sealed class MoveLatencySpec(ITestOutputHelper output)
     {
         using var world = new World(new SimulationOptions { MaxSteps = 10_000_000 });
         var cluster = new SimulatedCluster(world, change == "join" ? 3 : 4, "", Scenario.Named("strong")!.Buckets);
-        var (load, problems) = (new Load(world, cluster), new List<string>());
+        var load = new Load(world, cluster);
+        var problems = new List<string>();
         world.Run(async () =>
         {
             await cluster.StartAll();
@@ -40,7 +41,8 @@ public sealed class MoveLatencySpec(ITestOutputHelper output)
             var during = await load.RunUntil(Commit(cluster));
             foreach (var kind in Kinds)
             {
-                var (usual, worst) = (before[kind].Max(one => one.Took), during[kind].Max(one => one.Took));
+                var usual = before[kind].Max(one => one.Took);
+                var worst = during[kind].Max(one => one.Took);
                 output.WriteLine($"{kind}: at most {usual.TotalMilliseconds:F1} ms before, {worst.TotalMilliseconds:F1} during");
                 problems.AddRange(during[kind].Where(one => !one.IsDone || one.Took >= PartitionRoute.TickInterval)
                     .Select(one => $"{kind}: {one}"));

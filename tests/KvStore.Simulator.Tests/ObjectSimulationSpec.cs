@@ -46,7 +46,8 @@ public sealed class ObjectSimulationSpec
     [Trait("Run", "Release")]
     public void The_same_seed_replays_the_same_run()
     {
-        var (first, second) = (Trace(), Trace());
+        var first = Trace();
+        var second = Trace();
         var same = first.AsSpan().CommonPrefixLength(second);
         Assert.True(first.SequenceEqual(second), $"The runs diverge:\n{Around(first)}\n\n{Around(second)}");
 
@@ -143,7 +144,8 @@ public sealed class ObjectSimulationSpec
     public void A_replica_that_recently_lacked_a_key_serves_its_current_cells() =>
         WithHash(async (world, cluster, primaries) =>
     {
-        var (key, session) = (Hash with { Key = Key.Of("later") }, new CommandSession(world, cluster, 3));
+        var key = Hash with { Key = Key.Of("later") };
+        var session = new CommandSession(world, cluster, 3);
         var preferenceList = cluster.Ring(0)!.PreferenceList(key, 3);
         var holder = cluster.Replicas(
             Enumerable.Range(0, cluster.Count).Single(node => cluster.Node(node)!.Settings.Id == preferenceList.Primaries[0]));

@@ -20,7 +20,8 @@ public sealed class ReconnectSpec
                 .First(one => cluster.Ring(0)!.PreferenceList(one, 3).Primaries[0] == cluster.Node(0)!.Settings.Id);
             var primaries = cluster.Ring(0)!.PreferenceList(key, 3).Primaries
                 .Select(id => Enumerable.Range(0, 5).Single(node => cluster.Node(node)!.Settings.Id == id)).ToArray();
-            var (leader, follower) = (primaries[0], primaries[1]);
+            var leader = primaries[0];
+            var follower = primaries[1];
             cluster.Crash(primaries[2], CrashKind.Reset);
             await world.Delay(TimeSpan.FromSeconds(1));
             Assert.Equal(["1"], (await client.Run(leader, key, "INCR")).Done());

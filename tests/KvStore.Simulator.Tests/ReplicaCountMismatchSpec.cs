@@ -12,7 +12,8 @@ public sealed class ReplicaCountMismatchSpec
     {
         using var world = new World(SimulationOptions.Draw(1, "other numbers"));
         var cluster = new SimulatedCluster(world, nodes: 3);
-        var (isSettled, owned) = (false, new List<int>());
+        var isSettled = false;
+        var owned = new List<int>();
         world.Run(async () =>
         {
             await cluster.StartAll();

@@ -105,7 +105,8 @@ public sealed class RestoredDirectorySpec : IDisposable
     public void Snapshots_of_all_nodes_are_not_set_aside_and_can_be_readmitted(bool areStoppedInTurn) =>
         Run(MembershipScenarios.Settings, async () =>
         {
-            var (snapshots, keys) = (new MemoryFileSystem[3], _keys);
+            var snapshots = new MemoryFileSystem[3];
+            var keys = _keys;
             for (var node = 0; node < 3; node++)
             {
                 if (areStoppedInTurn) await _cluster.Stop(node);

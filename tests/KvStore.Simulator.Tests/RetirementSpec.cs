@@ -28,7 +28,9 @@ public sealed class RetirementSpec
     {
         using var world = new World(SimulationOptions.Draw((ulong)seed, "retirement") with { ReplayLine = LongForm.Replay });
         var cluster = new SimulatedCluster(world, nodes: 5, "kv-store.anti-entropy { interval = 8s, reap-interval = 6s }");
-        var (reaped, tombstones, kept) = (0L, 0L, 0L);
+        var reaped = 0L;
+        var tombstones = 0L;
+        var kept = 0L;
         world.Run(async () =>
         {
             await cluster.StartAll();

@@ -33,10 +33,12 @@ public sealed class StoredClusterSpec
         Run(StoredCluster.Of(release), async node =>
         {
             var service = node.OpenTables(waitsForIndexes: true);
-            var (transfers, things) = (new TableRequests(service, "transfers"), new TableRequests(service));
+            var transfers = new TableRequests(service, "transfers");
+            var things = new TableRequests(service);
             foreach (var (pair, ofKeys, ofItems) in StoredCluster.Of(release).Transfers)
             {
-                var (a, b) = ($"a:{pair}", $"b:{pair}");
+                var a = $"a:{pair}";
+                var b = $"b:{pair}";
                 AssertAtomic(ofKeys, await ReadPair(node, "transfers", pair));
                 // This read fails if an item is still locked.
                 AssertAtomic(ofItems, await transfers.Numbers(TableRequests.Key(a), TableRequests.Key(b)));
@@ -69,7 +71,9 @@ public sealed class StoredClusterSpec
         Assert.Equal((8, 2, 0), (stored.Events, stored.Snapshots, stored.Gaps));
         Assert.Equal(8 + 2 * StoredCluster.Third.Transfers.Count(), stored.Items);
 
-        var (journal, tables, locks) = (await Count("journal"), await Count("kv.tables"), await Count("locks"));
+        var journal = await Count("journal");
+        var tables = await Count("kv.tables");
+        var locks = await Count("locks");
         Assert.Equal(stored, journal.Rows.Plus(tables.Rows) with { Keys = journal.Sum.Keys + locks.Sum.Keys });
 
         Task<KeysCounted> Count(string bucket) => node.Coordinator.Ask<KeysCounted>(

@@ -88,7 +88,8 @@ public sealed partial class StrongCommandsSpec
         var count = 0;
         foreach (var node in Enumerable.Range(0, cluster.Count).Where(node => cluster.Ring(node) is not null))
         {
-            var (ring, running) = (cluster.Ring(node)!, cluster.Node(node)!);
+            var ring = cluster.Ring(node)!;
+            var running = cluster.Node(node)!;
             var rows = new BucketRows(ring.Buckets.Find(Bucket)!).Records();
             count += ring.Partitions.Sum(partition => LogCheck.LogOf(running, partition).Scan(rows).Count());
         }

@@ -52,7 +52,9 @@ public sealed partial class StrongCommandsSpec
     [InlineData(4)]
     public void A_lock_that_eight_callers_want_is_never_held_by_two(int seed)
     {
-        var (holders, most, taken) = (0, 0, 0);
+        var holders = 0;
+        var most = 0;
+        var taken = 0;
         Run(seed, async (world, cluster) =>
         {
             var end = world.Now + TimeSpan.FromSeconds(60);

@@ -85,7 +85,8 @@ public sealed class TableSimulationSpec : IDisposable
     public void Writes_in_flight_when_their_leader_dies_apply_once_and_return_their_whole_replies() => Run(async () =>
     {
         var leader = LeaderOf(await On(0).Create(), "a");
-        var (table, padding) = (On((leader + 1) % 3), new string('x', 5000));
+        var table = On((leader + 1) % 3);
+        var padding = new string('x', 5000);
         await table.Put(Key("a") + $",'pad':{{'S':'{padding}'}}");
         var adds = new List<Task<ItemWriteResult>>();
         for (; adds.Count < 40; await _world.Delay(TimeSpan.FromMicroseconds(200)))
@@ -102,7 +103,8 @@ public sealed class TableSimulationSpec : IDisposable
     [Trait("Run", "Release")]
     public void A_transaction_too_large_for_one_batch_succeeds_only_when_all_of_it_is_applied() => Run(async () =>
     {
-        var (table, filler) = (On(0), new string('x', 390_000));
+        var table = On(0);
+        var filler = new string('x', 390_000);
         await table.Create(
             [.. Enumerable.Range(0, 7).Select(i => Local with { Name = $"l{i}", Projection = ProjectionType.All })]);
         await table.Transact(token: null, [.. Enumerable.Range(0, 10).Select(number => new PutItemRequest(
@@ -132,7 +134,9 @@ public sealed class TableSimulationSpec : IDisposable
         TableRequests[] nodes = [On(0), On(1), On(2)];
         for (var round = 0; round < 3; round++)
         {
-            var (first, second, began) = (nodes[round], nodes[(round + 1) % 3], _world.Now);
+            var first = nodes[round];
+            var second = nodes[(round + 1) % 3];
+            var began = _world.Now;
             await first.Create(Global);
             await second.Put(Key("a", round) + ",'g':{'S':'g'},'l':{'S':'l'},'x':{'S':'x'}");
             Assert.NotNull(await first.Get(Key("a", round), isConsistent: false));
@@ -174,7 +178,8 @@ public sealed class TableSimulationSpec : IDisposable
     {
         Assert.False(_cluster.Ring(0)!.Buckets.HasStrong);
         Assert.All(await Task.WhenAll(On(0).Find(), On(1).Find(), On(2).Find()), table => Assert.Null(table));
-        var (inBucket, inLog) = (new BucketKey(TableBucket.Name, Core.Identity.Key.Of("k")), PartitionKeys.Of(default, 64));
+        var inBucket = new BucketKey(TableBucket.Name, Core.Identity.Key.Of("k"));
+        var inLog = PartitionKeys.Of(default, 64);
         foreach (var (key, request) in ((BucketKey, RowRequest)[])
             [(inBucket, new GetRows(inBucket, [[1]])), (inBucket, new ListTables("", 1)), (inLog, new ListTables("", 1))])
         {

@@ -81,7 +81,8 @@ public sealed class WrongClockSpec
     public void A_fast_clock_does_not_win_an_lww_conflict_against_a_later_write() => ExpiryCluster.Run(async test =>
     {
         var key = ExpiryCluster.KeyOf("lww", "k");
-        var (fast, other) = (test.PrimariesOf(key)[0], test.PrimariesOf(key)[1]);
+        var fast = test.PrimariesOf(key)[0];
+        var other = test.PrimariesOf(key)[1];
         while (NodeClock.Get(test.Cluster.System(fast)).Cluster.Clocks < 3) await test.Wait(1);
         SetClock(test, fast, hours: 2);
         await AssertLaterWriteWins(test, key, fast, other);
@@ -150,7 +151,9 @@ public sealed class WrongClockSpec
     public void A_new_leader_overwrites_a_value_that_it_has_missed_although_its_clock_is_behind(string bucket) =>
         ExpiryCluster.Run(async test =>
         {
-            var (ring, key, budget) = (test.Cluster.Ring(0)!, ExpiryCluster.KeyOf(bucket, "k"), TimeSpan.FromSeconds(3));
+            var ring = test.Cluster.Ring(0)!;
+            var key = ExpiryCluster.KeyOf(bucket, "k");
+            var budget = TimeSpan.FromSeconds(3);
             var ahead = HybridTimestamp.AtMilliseconds(NodeClock.Get(test.Cluster.System(0)).Now + 900);
             var old = Sibling.OfValue(new Dot(Incarnation.Of(new NodeId(7, 7), 1, 1), 1), "old"u8.ToArray());
             var state = SiblingSet.Empty.Update(VersionVector.Empty, old.With(new RequestId(999, 1), ahead, 0));
@@ -168,7 +171,9 @@ public sealed class WrongClockSpec
         ExpiryCluster.Run(async test =>
         {
             var primaries = test.PrimariesOf(ExpiryCluster.KeyOf("lww", "k"));
-            var (late, former, voter) = (primaries[0], primaries[1], primaries[2]);
+            var late = primaries[0];
+            var former = primaries[1];
+            var voter = primaries[2];
             await test.Cluster.Stop(late);
             Assert.Equal("OK", await test.Send(former, "lww", "SET k old"));
             test.Cluster.Crash(former, CrashKind.Reset);

@@ -59,7 +59,8 @@ internal static class ClusterSimulation
             ? new TransferClients(world, cluster, Clients, scenario.SpansPartitions)
             : null;
         var tables = scenario.HasTables ? new TableClients(world, cluster) : null;
-        var (healed, violations) = (TimeSpan.Zero, new List<string>());
+        var healed = TimeSpan.Zero;
+        var violations = new List<string>();
         world.Run(() => Bounded(
             world, cluster, longest ?? Longest, isSound: !hasPlantedBug,
             async () =>

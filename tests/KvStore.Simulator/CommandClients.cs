@@ -21,7 +21,8 @@ internal sealed class CommandClients(World world, SimulatedCluster cluster, int 
     /// <summary>Reads the value of every counter from its leader.</summary>
     public async Task<IReadOnlyDictionary<BucketKey, long?>> ReadEverything()
     {
-        var (ends, session) = (new Dictionary<BucketKey, long?>(), new CommandSession(world, cluster, ++_lastSession));
+        var ends = new Dictionary<BucketKey, long?>();
+        var session = new CommandSession(world, cluster, ++_lastSession);
         for (var key = 0; key < keys; key++) ends[KeyOf(key)] = (await Add(session, [key], 0))[0].Answer;
         return ends;
     }

@@ -70,7 +70,8 @@ internal static class Convergence
 
     private static async Task<string?> Settled(World world, SimulatedCluster cluster, int node)
     {
-        var (until, again) = (world.Now + MaxWait, world.Now + CompareAgain);
+        var until = world.Now + MaxWait;
+        var again = world.Now + CompareAgain;
         while (true)
         {
             if (world.Now >= again)

@@ -27,7 +27,9 @@ internal static class Program
     public static int Main(string[] args)
     {
         ulong[] firstSeeds = [1];
-        var (count, trace, scenarios) = (1, false, Scenario.All);
+        var count = 1;
+        var trace = false;
+        var scenarios = Scenario.All;
         for (var i = 0; i < args.Length; i++)
         {
             var value = i + 1 < args.Length ? args[i + 1] : "";
@@ -50,7 +52,10 @@ internal static class Program
     private static int Run(ulong[] seeds, IReadOnlyList<Scenario> scenarios, bool trace)
     {
         var count = seeds.Length;
-        var (failures, operations, virtualTime, real) = (0, 0L, TimeSpan.Zero, Stopwatch.StartNew());
+        var failures = 0;
+        var operations = 0L;
+        var virtualTime = TimeSpan.Zero;
+        var real = Stopwatch.StartNew();
         var coverage = new Coverage();
         for (var i = 0; i < count; i++)
         {

@@ -53,7 +53,9 @@ internal sealed class SimulatedCluster
     /// <summary>Creates one node for each of the racks, on a machine in the site of that name.</summary>
     internal SimulatedCluster(World world, IEnumerable<string> racks, string settings = "", BucketCatalogue? buckets = null)
     {
-        (_world, _settings, _buckets) = (world, settings, buckets);
+        _world = world;
+        _settings = settings;
+        _buckets = buckets;
         _nodes = [.. racks.Select((rack, index) => new Member(world.AddMachine($"n{index + 1}", rack), IdOf(index)))];
         _members = string.Join(", ", _nodes.Select(node => $"\"{node.Line}\""));
     }
@@ -173,7 +175,8 @@ internal sealed class SimulatedCluster
     /// <summary>Flushes a bucket. Retries if the flush was not decided.</summary>
     public async Task Flush(int via, BucketName bucket)
     {
-        var (began, before) = (_world.Now, Ring(via)!.Buckets.Find(bucket)!.CreatedAt);
+        var began = _world.Now;
+        var before = Ring(via)!.Buckets.Find(bucket)!.CreatedAt;
         while (Ring(via)!.Buckets.Find(bucket)!.CreatedAt == before)
         {
             await Node(via)!.RingOwner.Ask(

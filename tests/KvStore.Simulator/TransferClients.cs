@@ -39,7 +39,8 @@ internal sealed class TransferClients(World world, SimulatedCluster cluster, int
         var session = new CommandSession(world, cluster, 300 + (ulong)client);
         for (var i = 0; i < operations; i++)
         {
-            var (first, second) = (world.Random.Next(1000), world.Random.Next(1000));
+            var first = world.Random.Next(1000);
+            var second = world.Random.Next(1000);
             await Do(session, world.Random.Next(Banks), world.Random.Chance(0.3) ? null : [first, second, -first - second]);
             await world.Delay(world.Random.Between(TimeSpan.Zero, TimeSpan.FromMilliseconds(300)));
         }

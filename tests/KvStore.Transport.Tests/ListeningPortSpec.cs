@@ -34,7 +34,8 @@ public sealed class ListeningPortSpec
     {
         using var stopping = new CancellationTokenSource();
         using var caller = new Socket(SocketType.Stream, ProtocolType.Tcp);
-        var (failures, taken) = (new List<SocketError>(), new TaskCompletionSource<Socket>());
+        var failures = new List<SocketError>();
+        var taken = new TaskCompletionSource<Socket>();
         var calls = 0;
         await ListeningPort.Serve(
             _ => calls++ < 2 ? throw new SocketException((int)SocketError.TooManyOpenSockets) : ValueTask.FromResult(caller),

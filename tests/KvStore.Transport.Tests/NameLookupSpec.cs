@@ -26,8 +26,8 @@ public sealed class NameLookupSpec
     [Fact]
     public async Task A_lookup_without_an_answer_can_be_given_up_and_the_next_one_does_not_wait_for_it()
     {
-        var (asked, answer) = (new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously),
-            new TaskCompletionSource<IPAddress[]>());
+        var asked = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        var answer = new TaskCompletionSource<IPAddress[]>();
         IPAddress[] Silent(string host)
         {
             asked.SetResult();

@@ -12,8 +12,8 @@ public sealed class ClientProtocolSpec
     [Fact]
     public void Keys_that_changed_together_travel_together_and_each_once()
     {
-        var (store, other) = (new ReplicaProtocol.StoreReplica(default, default, Fruit, SiblingSet.Empty, null, default),
-            Fruit with { Key = Key.Of("nut") });
+        var store = new ReplicaProtocol.StoreReplica(default, default, Fruit, SiblingSet.Empty, null, default);
+        var other = Fruit with { Key = Key.Of("nut") };
         Assert.Equal(other, Assert.Single(RoundTrip(store with { Others = [new(other, SiblingSet.Empty)] }).Others).Key);
         Assert.Throws<WireFormatException>(() => RoundTrip(store with { Others = [new(Fruit, SiblingSet.Empty)] }));
     }
@@ -48,7 +48,8 @@ public sealed class ClientProtocolSpec
     [Fact]
     public void The_id_and_the_dot_of_a_repeated_write_survive_a_round_trip()
     {
-        var (node, id) = (new NodeId(1, 1), new RequestId(7, 8));
+        var node = new NodeId(1, 1);
+        var id = new RequestId(7, 8);
         var dot = new Dot(Incarnation.Of(node, 1, 1), 9);
         var read = new ReplicaProtocol.ReadReplica(default, default, Fruit, default) { RepeatedWrite = id };
         Assert.Equal(id, RoundTrip(read).RepeatedWrite);

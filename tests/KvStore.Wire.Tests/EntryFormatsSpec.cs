@@ -80,7 +80,9 @@ public sealed class EntryFormatsSpec
     {
         foreach (var size in new[] { 0, 127, 128, 2_046, 16_382, 16_383, 16_384, 32_766, 1 << 21 })
         {
-            var (enclosed, plain, value) = (new WireWriter(), new WireWriter(), new byte[size]);
+            var enclosed = new WireWriter();
+            var plain = new WireWriter();
+            var value = new byte[size];
             new Random(size).NextBytes(value);
             enclosed.Enclosed(value, static (writer, bytes) => Array.ForEach(bytes, writer.Byte));
             plain.Bytes(value);

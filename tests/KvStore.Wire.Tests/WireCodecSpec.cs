@@ -50,7 +50,8 @@ public sealed class WireCodecSpec
     public void A_message_that_is_cut_short_anywhere_is_refused_unless_an_earlier_release_ends_it_there(string name)
     {
         var message = WithoutTermFields(Sample(name));
-        var (bytes, whole) = (WireCodec.Encode(message), WireCodec.Encode(Sample(name)));
+        var bytes = WireCodec.Encode(message);
+        var whole = WireCodec.Encode(Sample(name));
         Assert.Equal(bytes, whole[..bytes.Length]);
         // A reply to a read has two optional fields, and may end between them.
         var between = Sample(name) is ReplicaProtocol.ReplicaRead { Answer.ReservedBy.IsEmpty: false } ? 1 : 0;

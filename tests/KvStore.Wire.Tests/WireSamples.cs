@@ -384,7 +384,8 @@ internal static class WireSamples
 
     private static IEnumerable<(string Name, IWireMessage Message)> Leaders()
     {
-        var (term, timeout) = (new Term(130, B), TimeSpan.FromSeconds(5));
+        var term = new Term(130, B);
+        var timeout = TimeSpan.FromSeconds(5);
         return
         [
             ("probe", new HealthProtocol.Probe(A, timeout)),

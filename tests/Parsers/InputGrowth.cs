@@ -43,7 +43,8 @@ internal static class InputGrowth
     /// <param name="usualTimes">The most repetitions, except in the long form.</param>
     public static void Check(string template, Action<byte[]> read, int usualTimes = 10_000)
     {
-        var (parts, random) = (template.Split('`'), new Random(template.Length));
+        var parts = template.Split('`');
+        var random = new Random(template.Length);
         var dimensions = Enumerable.Range(0, parts.Length / 2).Select(number => 1 << number).ToList();
         var sets = dimensions.SelectMany(one => new[] { one, one | dimensions[random.Next(dimensions.Count)] });
         Report(sets.Append(dimensions.Sum()).Distinct().Select(set => Grow(
@@ -55,7 +56,8 @@ internal static class InputGrowth
     /// <summary>Returns a description if the cost of an input is out of proportion to that of a tenth of it.</summary>
     public static string? Compare(Action tenth, Action whole, int inputBytes)
     {
-        var (small, large) = (default(Cost), new Cost(long.MaxValue, long.MaxValue));
+        var small = default(Cost);
+        var large = new Cost(long.MaxValue, long.MaxValue);
         // The least of several runs excludes compilation and the filling of pools.
         for (var run = 0; run < 4; run++)
         {
@@ -96,7 +98,8 @@ internal static class InputGrowth
         var text = new StringBuilder();
         for (var part = 0; part < parts.Length; part++)
         {
-            var (times, pieces) = (part % 2 == 0 ? 1 : timesOf(part / 2), parts[part].Split('~'));
+            var times = part % 2 == 0 ? 1 : timesOf(part / 2);
+            var pieces = parts[part].Split('~');
             if (!isNumbered || pieces.Length == 1) text.Insert(text.Length, parts[part], times);
             else for (var number = 1; number <= times; number++) text.AppendJoin($"{number}", pieces);
         }
@@ -105,7 +108,9 @@ internal static class InputGrowth
 
     private static Cost Measure(Action action)
     {
-        var (bytes, paused, began) = (GC.GetAllocatedBytesForCurrentThread(), GC.GetTotalPauseDuration(), ThreadNanoseconds());
+        var bytes = GC.GetAllocatedBytesForCurrentThread();
+        var paused = GC.GetTotalPauseDuration();
+        var began = ThreadNanoseconds();
         action();
         var work = ThreadNanoseconds() - began - (long)(GC.GetTotalPauseDuration() - paused).TotalNanoseconds;
         return new Cost(GC.GetAllocatedBytesForCurrentThread() - bytes, Math.Max(0, work));

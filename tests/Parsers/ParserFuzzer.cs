@@ -28,7 +28,8 @@ internal static class ParserFuzzer
     {
         foreach (var input in valid) Assert.True(read(input), $"A valid input is refused: {Convert.ToHexString(input)}");
         var inputs = new GeneratedInputs(valid);
-        var (taken, refused) = (0, 0);
+        var taken = 0;
+        var refused = 0;
         for (var number = 0; number < Inputs; number++)
         {
             var input = inputs[number];
@@ -73,7 +74,8 @@ internal static class ParserFuzzer
     /// <param name="read">Parses the input.</param>
     public static void GrowsWithItsInput<T>(int usual, Func<int, T> inputOf, Action<T> read)
     {
-        var (one, ten) = (inputOf(usual), inputOf(10 * usual));
+        var one = inputOf(usual);
+        var ten = inputOf(10 * usual);
         read(one); // excludes one-time allocations
         var before = GC.GetAllocatedBytesForCurrentThread();
         read(one);

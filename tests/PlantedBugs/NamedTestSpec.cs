@@ -10,7 +10,8 @@ public sealed class NamedTestSpec
 {
     public static TheoryData<string, string> Listed()
     {
-        var (rows, list) = (new TheoryData<string, string>(), Environment.GetEnvironmentVariable("KV_PLANTED_TESTS") ?? "");
+        var rows = new TheoryData<string, string>();
+        var list = Environment.GetEnvironmentVariable("KV_PLANTED_TESTS") ?? "";
         foreach (var pair in list.Split(' ', StringSplitOptions.RemoveEmptyEntries).Select(entry => entry.Split('=')))
             rows.Add(pair[0], pair[1]);
         return rows;

@@ -64,7 +64,9 @@ internal static class AccountCommands
 
     private static Command New()
     {
-        var (name, rights, password) = (NameArgument(), new RightsOptions(isNew: true), new PasswordOptions());
+        var name = NameArgument();
+        var rights = new RightsOptions(isNew: true);
+        var password = new PasswordOptions();
         var none = new Option<bool>("--no-password") { Description = "create it without a password" };
         var certificates = new Option<string[]>("--certificate")
         {
@@ -90,14 +92,16 @@ internal static class AccountCommands
 
     private static Command Alter()
     {
-        var (name, rights) = (NameArgument(), new RightsOptions(isNew: false));
+        var name = NameArgument();
+        var rights = new RightsOptions(isNew: false);
         var anonymous = new Option<bool?>("--anonymous")
         {
             Description = "whether default admits all clients without a login: true, which removes its passwords, or false",
         };
         return HttpVerb.Create("alter", "Change an account's role, rules or patterns.", context =>
         {
-            var (account, fields) = (context.Parsed.GetValue(name)!, rights.FieldsOf(context.Parsed));
+            var account = context.Parsed.GetValue(name)!;
+            var fields = rights.FieldsOf(context.Parsed);
             if (context.Parsed.GetValue(anonymous) is { } isOpen) fields["anonymous"] = isOpen;
             return fields.Count == 0
                 ? throw new CliException(

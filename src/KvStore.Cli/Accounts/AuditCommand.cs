@@ -75,7 +75,8 @@ internal sealed class AuditCommand
 
     private async Task<int> Run(VerbContext context)
     {
-        var (path, cluster) = (PathOf(context.Parsed), context.Cluster);
+        var path = PathOf(context.Parsed);
+        var cluster = context.Cluster;
         var nodes = await cluster.Members.FindAll(context.Cancelled);
 
         // A refusal by the first node is the command's failure, because every node would repeat it.

@@ -31,11 +31,13 @@ internal static class CredentialCommands
 
     private static Command AddPassword()
     {
-        var (name, password) = (NameArgument(), new PasswordOptions());
+        var name = NameArgument();
+        var password = new PasswordOptions();
         var replace = new Option<bool>("--replace") { Description = "remove its other passwords, and close their connections" };
         return HttpVerb.Create("add", "Add a password. The one that the account has keeps working.", async context =>
         {
-            var (account, replaces) = (context.Parsed.GetValue(name)!, context.Parsed.GetValue(replace));
+            var account = context.Parsed.GetValue(name)!;
+            var replaces = context.Parsed.GetValue(replace);
             var given = await password.Read(context.Parsed, context.Cancelled);
             return await Change(
                 context, HttpMethod.Post, $"{PathOf(account)}/passwords",
@@ -53,7 +55,8 @@ internal static class CredentialCommands
         id.Arity = ArgumentArity.ZeroOrOne;
         return HttpVerb.Create("remove", "Remove a password, and close the connections that logged in with it.", context =>
         {
-            var (account, given) = (context.Parsed.GetValue(name)!, context.Parsed.GetValue(id));
+            var account = context.Parsed.GetValue(name)!;
+            var given = context.Parsed.GetValue(id);
             return Change(
                 context, HttpMethod.Delete, $"{PathOf(account)}/passwords/{given ?? "older"}", body: null,
                 _ => $"removed: {(given is null ? "the older password" : $"password {given}")} of account {account}");
@@ -66,7 +69,8 @@ internal static class CredentialCommands
         var commonName = new Argument<string>("cn") { Description = "the common name (CN), as given to kv cert client --name" };
         return HttpVerb.Create(verb, description, context =>
         {
-            var (account, given) = (context.Parsed.GetValue(name)!, context.Parsed.GetValue(commonName)!);
+            var account = context.Parsed.GetValue(name)!;
+            var given = context.Parsed.GetValue(commonName)!;
             return Change(
                 context, method, $"{PathOf(account)}/certificates?name={Uri.EscapeDataString(given)}", body: null,
                 _ => $"{done}: certificate name {given} of account {account}");
@@ -89,7 +93,8 @@ internal static class CredentialCommands
             text => text.Length > 0 && text.All(letter => char.IsAsciiLetterUpper(letter) || char.IsAsciiDigit(letter)));
         return HttpVerb.Create("remove", "Remove an access key.", context =>
         {
-            var (account, given) = (context.Parsed.GetValue(name)!, context.Parsed.GetValue(id));
+            var account = context.Parsed.GetValue(name)!;
+            var given = context.Parsed.GetValue(id);
             return Change(
                 context, HttpMethod.Delete, $"{PathOf(account)}/access-keys/{given}", body: null,
                 _ => $"removed: access key {given} of account {account}");

@@ -85,8 +85,9 @@ internal sealed class RevocationCommands
 
     private Task<int> Run(VerbContext context, bool revokes)
     {
-        var (file, issuer, serial) =
-            (context.Parsed.GetValue(_file), context.Parsed.GetValue(_issuer), context.Parsed.GetValue(_serial));
+        var file = context.Parsed.GetValue(_file);
+        var issuer = context.Parsed.GetValue(_issuer);
+        var serial = context.Parsed.GetValue(_serial);
         if (file is null ? issuer is null || serial is null : (issuer ?? serial) is not null)
             throw new CliException(
                 ExitCode.Usage, "give a certificate's file, or both --issuer and --serial; nothing was changed.");

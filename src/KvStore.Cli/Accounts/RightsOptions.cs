@@ -26,7 +26,9 @@ internal sealed class RightsOptions
     {
         _role.Required = isNew;
         _role.AcceptOnlyFromAmong("read", "write", "admin");
-        (_buckets, _keys, _channels) = (Patterns("bucket"), Patterns("key"), Patterns("channel"));
+        _buckets = Patterns("bucket");
+        _keys = Patterns("key");
+        _channels = Patterns("channel");
 
         Option<string[]> Patterns(string what) => new($"--{what}")
         {

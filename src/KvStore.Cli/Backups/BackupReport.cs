@@ -92,7 +92,9 @@ internal static class BackupReport
             HttpVerb.Remark(damage.Message);
             unreadable.Add(new { name = Catalog.Name, problem = damage.Detail });
         }
-        var (intervals, gaps, events) = (timeline.Intervals, timeline.Gaps, timeline.Events);
+        var intervals = timeline.Intervals;
+        var gaps = timeline.Gaps;
+        var events = timeline.Events;
         if (asJson) Json.Write(new { schema = 1, folder = folder.Path, backups, unreadable, intervals, gaps, events });
         else timeline.Write();
         foreach (var hole in found.Holes)

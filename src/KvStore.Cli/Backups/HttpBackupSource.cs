@@ -25,7 +25,8 @@ internal sealed class HttpBackupSource : ILogSource, IAsyncDisposable
     /// belong to a killed run.</param>
     public HttpBackupSource(MemberEndpoints endpoints, BackupFolder folder)
     {
-        (_endpoints, Holder) = (endpoints, BackupOptions.ReaderOf($"{Environment.MachineName}:{folder.Path}"));
+        _endpoints = endpoints;
+        Holder = BackupOptions.ReaderOf($"{Environment.MachineName}:{folder.Path}");
         _renewing = Renew();
     }
 

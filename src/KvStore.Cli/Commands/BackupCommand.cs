@@ -66,7 +66,8 @@ internal sealed class BackupCommand
     private async Task<int> Run(ParseResult parsed, CancellationToken cancelled)
     {
         const string again = "Earlier backups are unchanged. Run the same command to resume.";
-        var (path, options) = (parsed.GetValue(_folder)!, OptionsOf(parsed));
+        var path = parsed.GetValue(_folder)!;
+        var options = OptionsOf(parsed);
         try
         {
             if (parsed.GetValue(_list)) return BackupReport.List(Destinations.Open(path, cancelled), _cluster.WantsJson(parsed));
@@ -97,9 +98,11 @@ internal sealed class BackupCommand
 
     private BackupOptions OptionsOf(ParseResult parsed)
     {
-        var (rate, keep) = (parsed.GetValue(_rate), parsed.GetValue(_keep));
+        var rate = parsed.GetValue(_rate);
+        var keep = parsed.GetValue(_keep);
         var plain = new BackupOptions(TimeProvider.System) { Kv = Installation.Kv };
-        var (follows, lists) = (parsed.GetValue(_follow), parsed.GetValue(_list));
+        var follows = parsed.GetValue(_follow);
+        var lists = parsed.GetValue(_list);
         var options = plain with
         {
             BytesPerSecond = ByteSize.Parse(rate ?? ""),

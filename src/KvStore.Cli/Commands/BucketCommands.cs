@@ -105,7 +105,8 @@ internal static class BucketCommands
 
     private static Command Empty()
     {
-        var (name, placement) = (NameArgument(), PlacementOption("tag, key or together (default: unchanged)"));
+        var name = NameArgument();
+        var placement = PlacementOption("tag, key or together (default: unchanged)");
         var yes = Confirmation.YesOption();
         return HttpVerb.Create("empty", "Delete everything in a bucket. The bucket stays.", async context =>
         {
@@ -127,7 +128,8 @@ internal static class BucketCommands
 
     private static Command Drop()
     {
-        var (name, yes) = (NameArgument(), Confirmation.YesOption());
+        var name = NameArgument();
+        var yes = Confirmation.YesOption();
         return HttpVerb.Create("drop", "Drop a bucket with everything in it.", async context =>
         {
             var bucket = context.Parsed.GetValue(name)!;

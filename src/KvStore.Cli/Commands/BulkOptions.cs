@@ -47,8 +47,9 @@ internal sealed class BulkOptions(string usualFormat)
 
     public Chosen Read(ParseResult parsed)
     {
-        var (patterns, resumes, restarts) =
-            (parsed.GetValue(_patterns) ?? [], parsed.GetValue(_resume), parsed.GetValue(_restart));
+        var patterns = parsed.GetValue(_patterns) ?? [];
+        var resumes = parsed.GetValue(_resume);
+        var restarts = parsed.GetValue(_restart);
         if (patterns.Any(pattern => Encoding.UTF8.GetByteCount(pattern) is 0 or > GlobPattern.MaxBytes))
             throw Wrong($"--match must have 1 to {GlobPattern.MaxBytes} bytes.");
         if (resumes && restarts) throw Wrong("--resume and --restart cannot be used together.");

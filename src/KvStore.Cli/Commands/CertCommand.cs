@@ -24,7 +24,8 @@ internal static class CertCommand
             Description = "the name of the authority in certificates",
             DefaultValueFactory = _ => "KvStore CA",
         };
-        var (to, json) = (Out(), JsonOption());
+        var to = Out();
+        var json = JsonOption();
         var command = new Command(
             "ca",
             $"Make the cluster's authority, valid for {CertificateAuthority.AuthorityYears} years. Keep its key off the nodes.")
@@ -88,7 +89,8 @@ internal static class CertCommand
         {
             Description = "the directory with the authority's ca.pem and ca.key (default: --out)",
         };
-        var (to, json) = (Out(), JsonOption());
+        var to = Out();
+        var json = JsonOption();
         var command = new Command(verb, description) { name, ca, to, json };
         if (hosts is not null) command.Add(hosts);
         command.SetAction(parsed =>

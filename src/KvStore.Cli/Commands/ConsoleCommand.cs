@@ -55,7 +55,10 @@ internal static class ConsoleCommand
             place, user, ClientCredentials.PasswordIn(PasswordVariable) ?? "", cancelled);
         if (local is not null) await RequireOwn(directory, local, link.Welcome.Host, cancelled);
         if (wantsJson && link.Welcome.Palettes.Any(palette => IsSwitchOf(palette, typed)))
-            (typed, wantsJson) = ([.. typed, Json], false);
+        {
+            typed = [.. typed, Json];
+            wantsJson = false;
+        }
         var shell = new ConsoleShell(link, place, wantsJson);
         if (typed.Length > 0) return await shell.RunOne(typed, cancelled);
         await Console.Error.WriteLineAsync(

@@ -25,12 +25,14 @@ internal static class DataCommands
 
     private static Command Put()
     {
-        var (name, request) = (new KeyNameArguments(), new RequestOptions(isRead: false));
+        var name = new KeyNameArguments();
+        var request = new RequestOptions(isRead: false);
         var value = new Argument<string>("value") { Description = "the value; - reads it from stdin" };
         var context = ContextOption();
         var sibling = new Option<bool>("--sibling") { Description = "add the value as a sibling, and keep the existing values" };
         var ttl = new Option<double?>("--ttl") { Description = "seconds until the value is deleted" };
-        var (version, unchanged) = (VersionOption(), UnchangedOption());
+        var version = VersionOption();
+        var unchanged = UnchangedOption();
         var absent = new Option<bool>("--if-absent") { Description = "write only if the key has no value" };
         return HttpVerb.Create(
             "put", "Write a value. It replaces the current value, or with --context or --version only what was read.",
@@ -86,8 +88,10 @@ internal static class DataCommands
 
     private static Command Delete()
     {
-        var (name, request, context, version) =
-            (new KeyNameArguments(), new RequestOptions(isRead: false), ContextOption(), VersionOption());
+        var name = new KeyNameArguments();
+        var request = new RequestOptions(isRead: false);
+        var context = ContextOption();
+        var version = VersionOption();
         var unchanged = UnchangedOption();
         return HttpVerb.Create(
             "delete", "Delete a key. With --context or --version, delete only what was read.",
@@ -119,7 +123,8 @@ internal static class DataCommands
 
     private static Command Get()
     {
-        var (name, request) = (new KeyNameArguments(), new RequestOptions(isRead: true));
+        var name = new KeyNameArguments();
+        var request = new RequestOptions(isRead: true);
         var raw = new Option<bool>("--raw") { Description = "print only the bytes of the value, without a newline" };
         return HttpVerb.Create(
             "get", "Read a key. Prints its value, all siblings, or all items of its type. Exit code 5: there is no value.",
@@ -305,8 +310,10 @@ internal static class DataCommands
     {
         using var whole = new MemoryStream();
         var part = new byte[64 * 1024];
-        while (await input.ReadAsync(part, cancelled) is > 0 and var length)
+        while (true)
         {
+            var length = await input.ReadAsync(part, cancelled);
+            if (length == 0) break;
             if (whole.Length + length > MaxValueBytes)
                 throw new CliException(
                     ExitCode.Usage,

@@ -44,7 +44,9 @@ internal sealed class ExportCommand
     private Task<int> Run(VerbContext context)
     {
         var parsed = context.Parsed;
-        var (path, bulk, isPlain) = (BulkOptions.FileOf(parsed.GetValue(_file)!), _bulk.Read(parsed), parsed.GetValue(_plain));
+        var path = BulkOptions.FileOf(parsed.GetValue(_file)!);
+        var bulk = _bulk.Read(parsed);
+        var isPlain = parsed.GetValue(_plain);
         if (path == "-" && (context.WantsJson || bulk.Unfinished == ResumeMode.Resume))
             throw BulkOptions.Wrong("--json and --resume need a file to export to.");
         if (parsed.GetValue(_latest) && (bulk.Format ?? FormatOf(path)) != RowFormat.Rdb)
@@ -59,8 +61,10 @@ internal sealed class ExportCommand
 
     private async Task<int> ExportKeys(VerbContext context, string path, BulkOptions.Chosen bulk, bool isPlain)
     {
-        var (clock, parsed) = (Stopwatch.StartNew(), context.Parsed);
-        var (isStream, format) = (path == "-", bulk.Format ?? FormatOf(path));
+        var clock = Stopwatch.StartNew();
+        var parsed = context.Parsed;
+        var isStream = path == "-";
+        var format = bulk.Format ?? FormatOf(path);
         if (isStream && format == RowFormat.Rdb && !Console.IsOutputRedirected)
             throw BulkOptions.Wrong("An RDB file is binary. Name a file, or redirect the output.");
         using var rdb = format == RowFormat.Rdb ? new RdbRowWriter { RefusesSiblings = !parsed.GetValue(_latest) } : null;
@@ -121,8 +125,11 @@ internal sealed class ExportCommand
                 ? "The output is incomplete. Export again."
                 : $"{path} was not written. Run the same command with --resume to continue."));
         }
-        if (rdb is { KeysWithSiblings: > 0 and var keys })
-            HttpVerb.Remark($"warning: only the latest value was written for {ProgressLine.Count(keys, "key")} with siblings.");
+        if (rdb is { KeysWithSiblings: > 0 })
+        {
+            var keys = ProgressLine.Count(rdb.KeysWithSiblings, "key");
+            HttpVerb.Remark($"warning: only the latest value was written for {keys} with siblings.");
+        }
         if (rdb is not null && end.IdempotentStreams > 0)
         {
             HttpVerb.Remark(

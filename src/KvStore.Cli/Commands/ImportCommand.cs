@@ -74,11 +74,14 @@ internal sealed class ImportCommand
     {
         // A bulk import needs no cluster, and the one that it is for has usually been stopped.
         var context = parsed.GetValue(_intoBackup) is null ? _cluster.Open(parsed, cancelled) : null;
-        var (path, bulk) = (BulkOptions.FileOf(parsed.GetValue(_file)!), _bulk.Read(parsed));
-        var (name, reading) = (path == "-" ? "the standard input" : path, _reading.Read(parsed, bulk.Format));
+        var path = BulkOptions.FileOf(parsed.GetValue(_file)!);
+        var bulk = _bulk.Read(parsed);
+        var name = path == "-" ? "the standard input" : path;
+        var reading = _reading.Read(parsed, bulk.Format);
         try
         {
-            var (definition, types) = (_definition.Read(parsed), _definition.ReadTypes(parsed));
+            var definition = _definition.Read(parsed);
+            var types = _definition.ReadTypes(parsed);
             // A read from a pipe cannot be canceled.
             await using var file = Directory.Exists(path)
                 ? null
@@ -146,7 +149,8 @@ internal sealed class ImportCommand
     private async Task<int> ImportKeys(
         VerbContext context, FileStream file, string name, BulkOptions.Chosen bulk, ImportOptions options)
     {
-        var (clock, parsed) = (Stopwatch.StartNew(), context.Parsed);
+        var clock = Stopwatch.StartNew();
+        var parsed = context.Parsed;
         await using var client = await DataAccess.Connect(context, ClusterReader.RequestTimeout);
         Import? import = null;
         ImportPlan plan;

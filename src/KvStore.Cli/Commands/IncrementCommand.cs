@@ -11,15 +11,16 @@ internal static class IncrementCommand
 {
     public static Command Create()
     {
-        var (name, request) = (new KeyNameArguments(), new RequestOptions(isRead: false));
+        var name = new KeyNameArguments();
+        var request = new RequestOptions(isRead: false);
         var by = new Option<long>("--by") { Description = "the amount to add; may be negative", DefaultValueFactory = _ => 1 };
         return HttpVerb.Create(
             "increment", "Increment an integer and print the result. A missing key counts as 0.",
             async context =>
             {
                 var parsed = context.Parsed;
-                var (key, options) =
-                    (DataCommands.KeyOf(name, parsed), new PutOptions { Bucket = RequestOptions.BucketOf(name, parsed) });
+                var key = DataCommands.KeyOf(name, parsed);
+                var options = new PutOptions { Bucket = RequestOptions.BucketOf(name, parsed) };
                 await using var client = await DataAccess.Connect(context, request.Timeout(parsed));
                 var result = await client.IncrementAsync(key, parsed.GetValue(by), options, context.Cancelled);
                 if (context.WantsJson)

@@ -96,11 +96,16 @@ internal sealed class JournalCommands
     /// <summary>Unless it follows, a list of events ends with the page that reaches what was its end at the start.</summary>
     private async Task<int> Print(VerbContext context, string path, params string[] columns)
     {
-        var (parsed, cancelled) = (context.Parsed, context.Cancelled);
-        var (after, last, left) = (parsed.GetValue(_after), parsed.GetValue(_last), parsed.GetValue(_count) ?? long.MaxValue);
+        var parsed = context.Parsed;
+        var cancelled = context.Cancelled;
+        var after = parsed.GetValue(_after);
+        var last = parsed.GetValue(_last);
+        var left = parsed.GetValue(_count) ?? long.MaxValue;
         if (left < 1 || after < 0 || last < 0 || (after is not null && last is not null))
             throw BulkOptions.Wrong("--count must be at least 1. --after and --last exclude each other, and are at least 0.");
-        var (follows, start, end) = (parsed.GetValue(_follow), $"after={after}&last={last}", default(long?));
+        var follows = parsed.GetValue(_follow);
+        var start = $"after={after}&last={last}";
+        var end = default(long?);
         var printer = new JournalPrinter(columns, context.WantsJson);
         using var nodes = await FailoverClient.Open(context.Cluster, RetriesFor, cancelled);
         try
@@ -111,7 +116,8 @@ internal sealed class JournalCommands
                 var rows = page.Items("items").ToList();
                 if (end is null && page.GetProperty("end").Deserialize<long?>() is { } highest && highest < (after ?? 1))
                     HttpVerb.Remark($"These events end at {highest} so far. Check the name, --bucket and --after.");
-                (left, end) = (left - rows.Count, end ?? page.GetProperty("end").Deserialize<long?>());
+                left -= rows.Count;
+                end ??= page.GetProperty("end").Deserialize<long?>();
                 var isAtEnd = page.Text("next").Length == 0 || page.GetProperty("position").Deserialize<long?>() >= end;
                 isLast = left <= 0 || (isAtEnd && !follows);
                 printer.Write(rows, isLast);
@@ -128,7 +134,8 @@ internal sealed class JournalCommands
 
     private async Task<int> Purge(VerbContext context)
     {
-        var (path, cancelled) = ($"{PathOf(context)}/purge?{Named(context, _id)}", context.Cancelled);
+        var path = $"{PathOf(context)}/purge?{Named(context, _id)}";
+        var cancelled = context.Cancelled;
         var id = TerminalEscaping.Cell(Encoding.UTF8.GetBytes(context.Parsed.GetRequiredValue(_id)));
         using var nodes = await FailoverClient.Open(context.Cluster, RetriesFor, cancelled);
         if (Confirmation.IsNeeded(context.Parsed, _yes))
@@ -153,7 +160,8 @@ internal sealed class JournalCommands
 
     private static async Task<(bool Found, bool Trimmed)> PurgeAll(FailoverClient nodes, string path, CancellationToken cancelled)
     {
-        var (found, sent) = (false, 0);
+        var found = false;
+        var sent = 0;
         try
         {
             while (true)

@@ -34,10 +34,14 @@ internal sealed class JournalExportCommand
             [.. export._sql.All, export._offsets, export._replace, export._dates, export._withoutManifests, export._yes]);
     }
 
-    private static ProjectionOffset OffsetOf(string text) => text.LastIndexOf('=') is var at and not 0
-        && long.TryParse(text.AsSpan(at + 1), NumberStyles.None, CultureInfo.InvariantCulture, out var offset)
-            ? new ProjectionOffset(at < 0 ? null : text[..at], offset)
-            : throw BulkOptions.Wrong($"--offset needs TAG=NUMBER or NUMBER, and has '{text}'.");
+    private static ProjectionOffset OffsetOf(string text)
+    {
+        var at = text.LastIndexOf('=');
+        return at != 0
+            && long.TryParse(text.AsSpan(at + 1), NumberStyles.None, CultureInfo.InvariantCulture, out var offset)
+                ? new ProjectionOffset(at < 0 ? null : text[..at], offset)
+                : throw BulkOptions.Wrong($"--offset needs TAG=NUMBER or NUMBER, and has '{text}'.");
+    }
 
     private async Task<int> Run(VerbContext context)
     {
@@ -46,7 +50,8 @@ internal sealed class JournalExportCommand
         var offsets = Array.ConvertAll(parsed.GetValue(_offsets) ?? [], OffsetOf);
         if (offsets.Length > ExportOrder.MaxOffsets) throw BulkOptions.Wrong($"Give at most {ExportOrder.MaxOffsets} offsets.");
         await using var client = await DataAccess.Connect(context, ClusterReader.RequestTimeout);
-        var (journal, replaces) = (_sql.Journal(context, client), parsed.GetValue(_replace));
+        var journal = _sql.Journal(context, client);
+        var replaces = parsed.GetValue(_replace);
         ExportReport report;
         try
         {

@@ -47,7 +47,8 @@ internal sealed class JournalImportCommand
 
     private async Task<int> Run(VerbContext context)
     {
-        var (clock, parsed) = (Stopwatch.StartNew(), context.Parsed);
+        var clock = Stopwatch.StartNew();
+        var parsed = context.Parsed;
         var (folder, mapping) = _sql.Read(parsed, forFiles: FileOptions, forPostgres: []);
         if (parsed.GetValue(_slices) is { } slices && !JournalLayout.IsSliceCount(slices))
             throw BulkOptions.Wrong($"--slices must be a power of two up to {JournalLayout.Shards}.");
@@ -61,7 +62,8 @@ internal sealed class JournalImportCommand
         try
         {
             using var line = new ProgressLine();
-            var (journal, progress) = (_sql.Journal(context, client), SqlJournalOptions.ProgressOn(line, context.Cancelled));
+            var journal = _sql.Journal(context, client);
+            var progress = SqlJournalOptions.ProgressOn(line, context.Cancelled);
             using ISqlSource source = folder is null
                 ? new PostgresSource(_sql.Database(context, mapping, isReadOnly: true))
                 : new FileSource(folder, mapping, parsed.GetValue(_encoding))

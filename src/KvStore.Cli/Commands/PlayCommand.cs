@@ -40,7 +40,8 @@ internal static class PlayCommand
                 ?? throw new CliException(
                     ExitCode.NothingThere,
                     $"there is no cluster in {directory.Path}; nothing was done. {ClusterDirectory.HowToSelect}");
-            var (chosen, named) = (parsed.GetRequiredValue(action), parsed.GetRequiredValue(target));
+            var chosen = parsed.GetRequiredValue(action);
+            var named = parsed.GetRequiredValue(target);
             var message = chosen switch
             {
                 "cut" or "reconnect" => await SetCut(directory, cluster, named, isCut: chosen == "cut"),

@@ -41,7 +41,8 @@ internal static class RecoverCommand
         };
         command.SetAction(async (parsed, cancelled) =>
         {
-            var (named, acceptsRisk) = (parsed.GetValue(lost) ?? [], parsed.GetValue(risk));
+            var named = parsed.GetValue(lost) ?? [];
+            var acceptsRisk = parsed.GetValue(risk);
             var given = (parsed.GetValue(config), parsed.GetValue(node)) switch
             {
                 (null, null) => null,

@@ -30,9 +30,13 @@ internal sealed class RequestOptions(bool isRead)
 
     public Symbol TimeoutOption => _timeout;
 
-    public TimeSpan Timeout(ParseResult parsed) => parsed.GetValue(_timeout) is > 0 and <= 60 and var seconds
-        ? TimeSpan.FromSeconds(seconds)
-        : throw new CliException(ExitCode.Usage, "--timeout must be more than 0 and at most 60 seconds. Nothing was done.");
+    public TimeSpan Timeout(ParseResult parsed)
+    {
+        var seconds = parsed.GetValue(_timeout);
+        return seconds is > 0 and <= 60
+            ? TimeSpan.FromSeconds(seconds)
+            : throw new CliException(ExitCode.Usage, "--timeout must be more than 0 and at most 60 seconds. Nothing was done.");
+    }
 
     /// <summary>Returns whether the request overrides the bucket's quorum settings.</summary>
     public bool HasNumbers(ParseResult parsed) =>

@@ -165,7 +165,9 @@ internal sealed class RestoreCommand
 
     private RestoreRequest RequestOf(ParseResult parsed)
     {
-        var (selection, hasTime, merges) = (Chosen(parsed), parsed.GetValue(_at) is not null, parsed.GetValue(_merge));
+        var selection = Chosen(parsed);
+        var hasTime = parsed.GetValue(_at) is not null;
+        var merges = parsed.GetValue(_merge);
         var request = new RestoreRequest(
             selection, parsed.GetValue(_replace), parsed.GetValue(_dryRun), parsed.GetValue(_yes), parsed.GetValue(_risk))
         {

@@ -33,12 +33,14 @@ internal sealed class SiteOptions
     public NetworkConditions? NetworkOf(ClusterDirectory directory, ClusterLayout cluster, ParseResult parsed)
     {
         var has = cluster.Sites?.Count ?? 0;
-        if (CountIn(parsed) is > 0 and var wanted && wanted != has)
+        var wanted = CountIn(parsed);
+        if (wanted > 0 && wanted != has)
             throw new CliException(
                 ExitCode.Failed,
                 $"the cluster in {directory.Path} was created with {(has == 0 ? "no" : $"{has}")} sites, not {wanted}; "
                 + "nothing was started. Leave out --sites, or use another --data.");
-        var (delay, jitter) = (parsed.GetValue(Delay), parsed.GetValue(Jitter));
+        var delay = parsed.GetValue(Delay);
+        var jitter = parsed.GetValue(Jitter);
         if (directory.NetworkOf(cluster) is not { } network)
             return delay is null && jitter is null ? null : throw new CliException(
                 ExitCode.Usage,

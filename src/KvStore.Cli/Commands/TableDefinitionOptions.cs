@@ -27,7 +27,9 @@ internal sealed class TableDefinitionOptions
     /// <summary>Returns the definition; null if the options give none.</summary>
     public JsonElement? Read(ParseResult parsed)
     {
-        var (file, partition, sort) = (parsed.GetValue(_file), parsed.GetValue(_partition), parsed.GetValue(_sort));
+        var file = parsed.GetValue(_file);
+        var partition = parsed.GetValue(_partition);
+        var sort = parsed.GetValue(_sort);
         if ((file is not null && partition is not null) || (sort is not null && partition is null))
             throw BulkOptions.Wrong("Give either --definition, or --partition-key with an optional --sort-key.");
         if (file is not null)

@@ -39,12 +39,15 @@ internal sealed class TableExportVerb(VerbContext context, string path, BulkOpti
 
     public async Task<int> Run()
     {
-        var (clock, extension) = (Stopwatch.StartNew(), Path.GetExtension(path).ToLowerInvariant());
+        var clock = Stopwatch.StartNew();
+        var extension = Path.GetExtension(path).ToLowerInvariant();
         bulk.CheckForTables();
         if (extension is ".csv" or ".rdb" or ".tsv" or ".xls" or ".xlsx" or ".ods" or ".zip")
             throw BulkOptions.Wrong($"Tables cannot be written in the format of {path}. Name it *.jsonl or *.jsonl.gz.");
         using var cluster = await TableClient.Open(context, bulk.Timeout);
-        var (isCompressed, end, hasBegun) = (extension == ".gz", default(ExportPosition), false);
+        var isCompressed = extension == ".gz";
+        var end = default(ExportPosition);
+        var hasBegun = false;
         try
         {
             var tables = await Chosen(cluster);

@@ -110,7 +110,9 @@ internal static class TransfersCommand
                     var advice = AdviceOf(ring);
                     if (advice is not null && advice != shown) console.WriteLine(advice);
                     shown = advice;
-                    var (moved, moving, waiting) = (ring.Number("moved"), ring.Number("moving"), ring.Number("waiting"));
+                    var moved = ring.Number("moved");
+                    var moving = ring.Number("moving");
+                    var waiting = ring.Number("waiting");
                     bar.MaxValue = Math.Max(1, moved + moving + waiting);
                     bar.Value = moved;
                     bar.Description = $"{moved} of {moved + moving + waiting} partitions moved, {moving} in progress"

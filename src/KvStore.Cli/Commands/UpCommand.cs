@@ -65,7 +65,8 @@ internal static class UpCommand
             if (parsed.GetValue(tls) && !cluster.HasTls)
                 throw new CliException(
                     ExitCode.Failed, $"the cluster in {directory.Path} has no TLS; nothing was started. Use another --data.");
-            var isOtherOffset = parsed.GetValue(offset) is not 0 and var wanted && wanted != cluster.PortOffset;
+            var wanted = parsed.GetValue(offset);
+            var isOtherOffset = wanted != 0 && wanted != cluster.PortOffset;
             if (isOtherOffset)
                 HttpVerb.Remark($"warning: the cluster in {directory.Path} keeps its port offset, {cluster.PortOffset}");
             var call = new Call(

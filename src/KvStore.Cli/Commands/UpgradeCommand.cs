@@ -91,7 +91,8 @@ internal static class UpgradeCommand
     private static async Task<UpgradeVerdict> UntilReady(
         UpgradeSurvey survey, bool acceptsRisk, TimeSpan longest, CancellationToken cancelled)
     {
-        var (waited, lastShown) = (Stopwatch.StartNew(), "");
+        var waited = Stopwatch.StartNew();
+        var lastShown = "";
         while (true)
         {
             UpgradeBlocker first;

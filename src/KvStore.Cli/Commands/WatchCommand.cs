@@ -38,7 +38,9 @@ internal sealed class WatchCommand
     private async Task<int> Run(VerbContext context)
     {
         var parsed = context.Parsed;
-        var (name, isPrefix, left) = (_name.Bytes(parsed), parsed.GetValue(_prefix), parsed.GetValue(_count));
+        var name = _name.Bytes(parsed);
+        var isPrefix = parsed.GetValue(_prefix);
+        var left = parsed.GetValue(_count);
         if (left < 1) throw BulkOptions.Wrong("--count must be at least 1.");
         if (name.Length > Key.MaxLength || (name.Length == 0 && !isPrefix))
             throw BulkOptions.Wrong($"A key has 1 to {Key.MaxLength} bytes, and only a prefix may be empty.");

@@ -76,7 +76,9 @@ internal static class WhereCommands
         var table = new TextTable("node", "role", "answer", "version", "bytes", "value", "hash", "written", "expires");
         foreach (var copy in answer.Items("copies"))
         {
-            var (node, role, copyState) = (context.Cluster.NameOf(copy.Text("node_id")), copy.Text("role"), copy.Text("answer"));
+            var node = context.Cluster.NameOf(copy.Text("node_id"));
+            var role = copy.Text("role");
+            var copyState = copy.Text("answer");
             var versions = copy.Items("versions").ToList();
             if (versions.Count == 0) table.Add(node, role, copyState, "", "", "", "", "", "");
             foreach (var version in versions)

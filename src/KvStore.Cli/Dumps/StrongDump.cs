@@ -71,7 +71,8 @@ internal sealed class StrongDump(string directory, TextWriter output)
     {
         foreach (var row in rows.Scan(bucket.Records()))
         {
-            var (key, value) = (bucket.ReadOrdered(row.Key).Key, StrongRecord.Decode(row.Value).Value);
+            var key = bucket.ReadOrdered(row.Key).Key;
+            var value = StrongRecord.Decode(row.Value).Value;
             registers.Remove(new BucketKey(bucket.Bucket.Name, key));
             Line(new(Keys: 1), bucket.Bucket.Name, $"{key}", $"{value.Version}", ValueOf(value.WithString(rows, bucket, key)));
         }
@@ -83,14 +84,16 @@ internal sealed class StrongDump(string directory, TextWriter output)
         {
             var (slice, key) = bucket.ReadSorted(row.Key);
             if (key is not [JournalKeys.EventArea or JournalKeys.SnapshotArea, ..]) continue;
-            var (id, number) = (JournalKeys.IdOf(key), JournalKeys.NumberOf(key));
+            var id = JournalKeys.IdOf(key);
+            var number = JournalKeys.NumberOf(key);
             if (key[0] == JournalKeys.EventArea)
             {
                 var payload = JournalEvent.Decode(number, row.Value, out _).Payload;
                 Line(new(Events: 1), bucket.Bucket.Name, $"{id}", $"{number}", $"event:{HashOf(payload)}");
                 continue;
             }
-            var (header, hash) = (SnapshotHeader.Decode(row.Value), 0UL);
+            var header = SnapshotHeader.Decode(row.Value);
+            var hash = 0UL;
             for (var part = 0; part < header.Parts; part++)
             {
                 if (rows.TryGet(bucket.Sorted(slice, JournalKeys.SnapshotPart(id, header.Upload, part)), out var bytes))

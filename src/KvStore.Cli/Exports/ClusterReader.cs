@@ -107,7 +107,8 @@ internal sealed class ClusterReader(KvClient client, RetryPolicy retries, Cancel
     private static IEnumerable<FileRow> MemberRows(FileRow head, IEnumerable<Member> members)
     {
         var rows = head.Type == ObjectType.Stream ? StreamRows(head, members) : head.With(members, FileRow.UsualBytes);
-        var (held, number) = (default(FileRow), 0);
+        var held = default(FileRow);
+        var number = 0;
         foreach (var row in rows)
         {
             if (held is not null) yield return held with { Sibling = ++number };
@@ -200,7 +201,8 @@ internal sealed class ClusterReader(KvClient client, RetryPolicy retries, Cancel
         async () =>
         {
             // Concurrent pages that fail count as one failure.
-            var (rotation, timeout) = (_rotation, _pageTimeout);
+            var rotation = _rotation;
+            var timeout = _pageTimeout;
             var listed = await client.Send(new ListCall(bucket, from, PageKeys, rotation, timeout), cancelled);
             if (listed.Page is null) _rotation = rotation + 1;
             if (listed.IsLate && timeout * 2 <= WireLimits.MaxBudget) _pageTimeout = timeout * 2;

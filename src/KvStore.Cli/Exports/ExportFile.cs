@@ -36,7 +36,10 @@ internal sealed class ExportFile : IExportOutput
     /// <param name="overwrites">Whether an existing file may be replaced.</param>
     public ExportFile(string path, string job, IRowWriter writer, ResumeMode unfinished, bool overwrites)
     {
-        (_path, _job, _writer, _overwrites) = (Path.GetFullPath(path), job, writer, overwrites);
+        _path = Path.GetFullPath(path);
+        _job = job;
+        _writer = writer;
+        _overwrites = overwrites;
         _buffer = new OutputBuffer(FlushBytes, Append);
         if (Path.Exists(_path) && !FileKinds.IsRegularFile(_path))
             throw Refused($"{path} is a folder, a link, a pipe or a device", "Name a file, or - for the standard output.");
@@ -103,8 +106,10 @@ internal sealed class ExportFile : IExportOutput
                 $"the earlier export to {name} had other options or another cluster, or one of its buckets or tables was "
                 + "created, emptied or dropped since",
                 "Give the same options, or use --restart to start again.");
-        (Start, _length) = (saved?.Place ?? default, saved?.Bytes ?? 0);
-        (_isWhole, _writer.Checksum) = (saved?.IsWhole ?? false, saved?.Checksum ?? 0);
+        Start = saved?.Place ?? default;
+        _length = saved?.Bytes ?? 0;
+        _isWhole = saved?.IsWhole ?? false;
+        _writer.Checksum = saved?.Checksum ?? 0;
         if (saved is { IsWhole: true } && LengthOf(RowsPath) < 0 && LengthOf(_path) == _length) return;
         if (File.Exists(_path) && !_overwrites) throw Refused($"{name} exists already", "Use another name, or add --overwrite.");
         if (saved is not null)

@@ -19,7 +19,9 @@ internal sealed class ExportStream : IExportOutput
 
     public ExportStream(Stream output, IRowWriter writer)
     {
-        (_output, _writer, _buffer) = (output, writer, new OutputBuffer(FlushBytes, Send));
+        _output = output;
+        _writer = writer;
+        _buffer = new OutputBuffer(FlushBytes, Send);
         writer.WriteHeader(_buffer);
     }
 

@@ -81,7 +81,8 @@ internal sealed class Import(ImportPlan plan, Ring ring, ClusterWriter cluster, 
     private async Task StartAll(RequestWindow<Written> writes, IEnumerable<ImportEntry> entries, SendLimit limit, bool isPaced)
     {
         var last = Task.FromResult(default(Written));
-        var (group, groupBytes) = (new List<ImportEntry>(), 0L);
+        var group = new List<ImportEntry>();
+        var groupBytes = 0L;
         foreach (var entry in entries)
         {
             var bytes = entry.Bytes;
@@ -104,7 +105,8 @@ internal sealed class Import(ImportPlan plan, Ring ring, ClusterWriter cluster, 
         {
             var weight = Math.Max(groupBytes + (KeyOverhead * group.Count), LeastKeyWeight * group.Count);
             if (group.Count > 0) await writes.Start(weight, () => Write(group, limit), CancellationToken.None);
-            (group, groupBytes) = ([], 0);
+            group = [];
+            groupBytes = 0;
         }
     }
 
@@ -173,7 +175,8 @@ internal sealed class Import(ImportPlan plan, Ring ring, ClusterWriter cluster, 
     private async Task<Written> Write(List<ImportEntry> group, SendLimit limit)
     {
         limit.BeforeSending(group.Count);
-        var (keys, values) = (new List<(BucketDefinition, RestoredKey)>(group.Count), 0L);
+        var keys = new List<(BucketDefinition, RestoredKey)>(group.Count);
+        var values = 0L;
         foreach (var entry in group)
         {
             if (LivingRows(entry) is not { Count: > 0 } living) continue;

@@ -26,7 +26,9 @@ internal static class ImportInput
     private static FileStream Copy(Stream pipe, CancellationToken cancelled)
     {
         using var input = pipe;
-        var (copy, part, disk) = (TemporaryFile.OpenStream(), new byte[1 << 20], new DriveInfo(Path.GetTempPath()));
+        var copy = TemporaryFile.OpenStream();
+        var part = new byte[1 << 20];
+        var disk = new DriveInfo(Path.GetTempPath());
         try
         {
             while (input.ReadAtLeast(part, part.Length, throwOnEndOfStream: false) is var length)

@@ -177,7 +177,8 @@ internal sealed class ImportPlan(Stream file, ImportOptions options, ImportTarge
     /// <exception cref="TransferAbortedException">The file has changed since it was checked.</exception>
     public IEnumerable<ImportEntry> Entries(long now)
     {
-        var (diagnostics, index) = (new ReadDiagnostics(options.SkipsRefused ? _ => { } : null), 0);
+        var diagnostics = new ReadDiagnostics(options.SkipsRefused ? _ => { } : null);
+        var index = 0;
         foreach (var entry in Groups(now, diagnostics).Where(entry => IsWanted(entry) && !IsJournalMarker(entry)))
         {
             if (diagnostics.Mistakes.Count > 0 || index == _leftOut.Length || !_buckets.Contains(entry.Bucket)) throw Changed();
@@ -225,13 +226,17 @@ internal sealed class ImportPlan(Stream file, ImportOptions options, ImportTarge
     /// <summary>Groups the rows by key, and splits large objects into parts.</summary>
     private IEnumerable<ImportEntry> Groups(long now, ReadDiagnostics diagnostics)
     {
-        var (rows, bytes, membersBefore) = (new List<FileRow>(), 0L, 0L);
+        var rows = new List<FileRow>();
+        var bytes = 0L;
+        var membersBefore = 0L;
         foreach (var row in Rows(now, diagnostics))
         {
             if (row.Sibling <= 1)
             {
                 if (rows.Count > 0) yield return Entry();
-                (rows, bytes, membersBefore) = ([], 0, 0);
+                rows = [];
+                bytes = 0;
+                membersBefore = 0;
             }
             else if (MistakeAfter(rows, bytes, row) is { } mistake)
             {
@@ -249,7 +254,9 @@ internal sealed class ImportPlan(Stream file, ImportOptions options, ImportTarge
                 if (rows.Count > 0 && bytes + piece.Bytes > RestoredPart.UsualBytes)
                 {
                     yield return Entry() with { IsLast = false };
-                    (rows, bytes, membersBefore) = ([], 0, membersBefore + rows.Sum(taken => taken.Members.Count));
+                    bytes = 0;
+                    membersBefore += rows.Sum(taken => taken.Members.Count);
+                    rows = [];
                 }
                 Add(piece);
             }
@@ -267,7 +274,8 @@ internal sealed class ImportPlan(Stream file, ImportOptions options, ImportTarge
 
     private IEnumerable<FileRow> Rows(long now, ReadDiagnostics diagnostics)
     {
-        var (openStreams, line) = (0, 0L);
+        var openStreams = 0;
+        var line = 0L;
         var projections = new HashSet<BucketName>();
         foreach (var row in RowReader.Read(file, options.Reading, now, diagnostics))
         {
@@ -371,7 +379,8 @@ internal sealed class ImportPlan(Stream file, ImportOptions options, ImportTarge
     /// <summary>Returns the right that the account lacks for this key, or null. A denied bucket is reported elsewhere.</summary>
     private string? DenialOf(ImportEntry entry)
     {
-        var ((name, rights), first) = (target.Account, entry.Rows[0]);
+        var (name, rights) = target.Account;
+        var first = entry.Rows[0];
         if (rights.Role == Role.Admin || !rights.Allows(Access.InBucket(Role.Write, entry.Bucket))) return null;
         if (!rights.Allows(Access.ToKey(Role.Write, entry.Bucket, first.Key.Span)))
             return $"Account '{name}' may not write this key. Use another account, or --match.";

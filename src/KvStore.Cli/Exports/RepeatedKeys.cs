@@ -33,7 +33,9 @@ internal sealed class RepeatedKeys(int inMemory = 8_000_000) : IDisposable
     /// <summary>Returns one bit per key, in the order added, set if the key was added again later.</summary>
     public BitArray Find(CancellationToken cancelled)
     {
-        var (repeated, shares, bytes) = (new BitArray(Count), Count / inMemory + 1, new byte[HashBytes]);
+        var repeated = new BitArray(Count);
+        var shares = Count / inMemory + 1;
+        var bytes = new byte[HashBytes];
 
         // Half of the shares are above the mean. Without room for them, the table would double.
         var latest = new Dictionary<(ulong, ulong), int>((int)(1.02 * Count / shares));

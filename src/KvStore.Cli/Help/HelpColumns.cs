@@ -11,7 +11,8 @@ internal static class HelpColumns
     public static string Row(string name, int nameWidth, string description, int width = MaxWidth)
     {
         var row = new StringBuilder("  ").Append(name.PadRight(nameWidth));
-        var (indent, lineStart) = (2 + nameWidth, 0);
+        var indent = 2 + nameWidth;
+        var lineStart = 0;
         foreach (var word in description.Split(' ', StringSplitOptions.RemoveEmptyEntries))
         {
             var column = row.Length - lineStart;

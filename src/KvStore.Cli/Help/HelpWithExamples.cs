@@ -22,7 +22,8 @@ internal sealed class HelpWithExamples(HelpAction usual) : SynchronousCommandLin
 
     public override int Invoke(ParseResult parseResult)
     {
-        var (command, output) = (parseResult.CommandResult.Command, parseResult.InvocationConfiguration.Output);
+        var command = parseResult.CommandResult.Command;
+        var output = parseResult.InvocationConfiguration.Output;
         var isRoot = command == parseResult.RootCommandResult.Command;
         // The default is the terminal's width, and unlimited in a pipe.
         usual.MaxWidth = Math.Clamp(usual.MaxWidth, MinWidth, HelpColumns.MaxWidth);

@@ -30,8 +30,8 @@ internal sealed record RecoveryProgram(string Place, string[] Settings)
         start.RedirectStandardOutput = true;
         start.RedirectStandardError = true;
         using var process = Process.Start(start)!;
-        var (output, errors) =
-            (process.StandardOutput.ReadToEndAsync(cancelled), process.StandardError.ReadToEndAsync(cancelled));
+        var output = process.StandardOutput.ReadToEndAsync(cancelled);
+        var errors = process.StandardError.ReadToEndAsync(cancelled);
         await process.WaitForExitAsync(cancelled);
         var lastJson = (await output).Split('\n').LastOrDefault(line => line.StartsWith('{'));
         return lastJson is not null

@@ -22,8 +22,13 @@ internal sealed class ClusterAccess
     private IReadOnlyList<NodeTarget>? _covered;
 
     private ClusterAccess(
-        ClusterDirectory directory, ClusterLayout? layout, IReadOnlyList<NodeTarget> nodes, ClientCredentials keys) =>
-        (Directory, Layout, Nodes, Keys) = (directory, layout, nodes, keys);
+        ClusterDirectory directory, ClusterLayout? layout, IReadOnlyList<NodeTarget> nodes, ClientCredentials keys)
+    {
+        Directory = directory;
+        Layout = layout;
+        Nodes = nodes;
+        Keys = keys;
+    }
 
     public ClusterDirectory Directory { get; }
 

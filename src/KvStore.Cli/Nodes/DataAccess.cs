@@ -21,11 +21,12 @@ internal static class DataAccess
         {
             try
             {
+                var maxValueBytes = status.Number("max_value");
                 var options = new KvClientOptions
                 {
                     ConnectTimeout = ConnectWithin,
                     RequestTimeout = timeout,
-                    MaxValueBytes = status.Number("max_value") is > 0 and var most ? most : KvClientOptions.Default.MaxValueBytes,
+                    MaxValueBytes = maxValueBytes > 0 ? maxValueBytes : KvClientOptions.Default.MaxValueBytes,
                 };
                 var contacts = await RemotingContacts.Of(
                     status, endpoint.Place, place => RemotingContacts.Accepts(place, context.Cancelled));

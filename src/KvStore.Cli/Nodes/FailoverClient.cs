@@ -9,8 +9,12 @@ internal sealed class FailoverClient : IDisposable
     private readonly TimeSpan _timeout;
     private int _current;
 
-    private FailoverClient(NodeHttpClient[] endpoints, JsonElement status, TimeSpan timeout) =>
-        (_endpoints, Status, _timeout) = (endpoints, status, timeout);
+    private FailoverClient(NodeHttpClient[] endpoints, JsonElement status, TimeSpan timeout)
+    {
+        _endpoints = endpoints;
+        Status = status;
+        _timeout = timeout;
+    }
 
     /// <summary>The status of the first node that has responded.</summary>
     public JsonElement Status { get; }

@@ -20,7 +20,9 @@ internal sealed class BatchSender(MergedBackup backup, TargetCluster target, Res
     /// <summary>Groups keys into batches, in order. An oversized key, or a part of a large object, gets its own batch.</summary>
     public static IEnumerable<RestoreBatch> Batches(IEnumerable<RestoredKey> keys, bool replaces, bool areTables = false)
     {
-        var (batch, values, bytes) = (new List<RestoredKey>(), 0, 0L);
+        var batch = new List<RestoredKey>();
+        var values = 0;
+        var bytes = 0L;
         var maxValues = areTables ? RestoreBatch.MaxValues : BatchValues;
         foreach (var key in keys.Where(RestoreBatch.HasRoomFor))
         {
@@ -29,10 +31,13 @@ internal sealed class BatchSender(MergedBackup backup, TargetCluster target, Res
                 && (values + count > maxValues || bytes + key.Bytes > BatchBytes || !key.IsWhole || !batch[0].IsWhole))
             {
                 yield return new RestoreBatch([.. batch], replaces);
-                (batch, values, bytes) = ([], 0, 0);
+                batch = [];
+                values = 0;
+                bytes = 0;
             }
             batch.Add(key);
-            (values, bytes) = (values + count, bytes + key.Bytes);
+            values += count;
+            bytes += key.Bytes;
         }
         if (batch.Count > 0) yield return new RestoreBatch([.. batch], replaces);
     }

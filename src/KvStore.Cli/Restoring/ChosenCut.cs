@@ -63,7 +63,8 @@ internal sealed record ChosenCut(CutPlan Plan, long Stamp, DateTimeOffset? At)
         if (found.Exists(one => !one.WasSetBack && !one.WasStopped)) found.RemoveAll(one => one.WasSetBack);
         var stamps = found.Where(one => !one.WasStopped).Select(one => one.Stamp)
             .DefaultIfEmpty(found.Count == 0 ? expected : earliest.Stamp).Order().ToList();
-        var (low, high) = (stamps[(stamps.Count - 1) / 2], stamps[stamps.Count / 2]);
+        var low = stamps[(stamps.Count - 1) / 2];
+        var high = stamps[stamps.Count / 2];
         var median = expected - low <= high - expected ? low : high;
         // A slow clock that is corrected looks like a stop, and its bound is too late. Running nodes know the stamps of the rest.
         var stopped = found.Where(one => one.WasStopped).Select(one => one.Stamp).ToList();

@@ -50,7 +50,8 @@ internal static class CutReplay
 
     private static async Task Replay(List<NodeReplay> nodes, long stamp, ReplayOptions options, CancellationToken cancelled)
     {
-        var (read, total) = (0L, nodes.Sum(node => node.Bytes));
+        var read = 0L;
+        var total = nodes.Sum(node => node.Bytes);
         if (options.IsSingleThreaded)
         {
             foreach (var node in nodes) await node.Run(stamp, OnRead, cancelled);

@@ -21,7 +21,8 @@ internal static class LogEvents
     /// <summary>Returns the events in log entries, given the last mark before them.</summary>
     public static IEnumerable<ArchiveEvent> In(byte[] entries, CutMark? before = null)
     {
-        var (found, mark) = (new List<ArchiveEvent>(), before ?? default);
+        var found = new List<ArchiveEvent>();
+        var mark = before ?? default;
         foreach (var entry in LogEntries.In(entries))
         {
             mark = entry.Mark ?? mark;

@@ -49,7 +49,8 @@ internal sealed class RestoreReport(
         if (selection.DropsExpiry) output.WriteLine("the restored data will never expire");
         foreach (var (bucket, journal) in survey.Journals)
             output.WriteLine($"bucket {selection.TargetOf(bucket)} {journal.Action}");
-        if (survey.Tables.Definitions.Count is > 0 and var tables)
+        var tables = survey.Tables.Definitions.Count;
+        if (tables > 0)
             output.WriteLine($"DynamoDB tables: {tables}. Their items are counted as the keys of bucket {TableBucket.Name}");
         _accountWarnings = accounts.Show(output);
         if (request.SkipsAccounts && !Manifest.Ring.Accounts.IsEmpty)

@@ -109,7 +109,8 @@ internal sealed class SavedJournal(BucketName source, BucketName bucket)
         var kept = rows.Where(one => _repair.Keep(one.PartitionKey, one.Row, layout))
             .Select(one => (one.PartitionKey, new SortedRow(one.Row.Key, one.Row.Value.ToArray())));
         var indexes = _repair.IndexRows(layout, restoring.Since, IdOf(backup, OriginIn(backup)));
-        var (sent, written) = (new Queue<Task>(), 0L);
+        var sent = new Queue<Task>();
+        var written = 0L;
         foreach (var batch in Batches(kept.Concat(indexes).Append((JournalKeys.Slice(0), OriginRow(backup)))))
         {
             if (sent.Count == InFlight) await sent.Dequeue();
@@ -168,16 +169,20 @@ internal sealed class SavedJournal(BucketName source, BucketName bucket)
 
     private IEnumerable<WriteRows> Batches(IEnumerable<(Key PartitionKey, SortedRow Row)> rows)
     {
-        var (key, batch, bytes) = (default(Key), new List<SortedRow>(), 0L);
+        var key = default(Key);
+        var batch = new List<SortedRow>();
+        var bytes = 0L;
         foreach (var (partitionKey, row) in rows)
         {
             if (batch.Count > 0 && (partitionKey != key || batch.Count == BatchRows || bytes >= BatchBytes))
             {
                 yield return new WriteRows(new BucketKey(bucket, key), [], batch);
-                (batch, bytes) = ([], 0);
+                batch = [];
+                bytes = 0;
             }
             batch.Add(row);
-            (key, bytes) = (partitionKey, bytes + row.SortKey.Length + row.Value!.Length);
+            key = partitionKey;
+            bytes += row.SortKey.Length + row.Value!.Length;
         }
         if (batch.Count > 0) yield return new WriteRows(new BucketKey(bucket, key), [], batch);
     }

@@ -34,13 +34,15 @@ internal sealed class SavedTables(MergedBackup backup, RestoreSelection selectio
         }
         WithStreams.UnionWith(backup.TableRows(part, rows => rows.WithStreams()).Where(selection.TakesTable));
         _commits.UnionWith(backup.TableRows(part, rows => rows.Commits()));
-        var (items, bytes) = (0L, 0L);
+        var items = 0L;
+        var bytes = 0L;
         foreach (var (table, item) in ItemsOf(part))
         {
             _withItems.Add(table);
             cancelled.ThrowIfCancellationRequested();
             volume.Add(item.Bytes.Span);
-            (items, bytes) = (items + 1, bytes + item.Size);
+            items++;
+            bytes += item.Size;
         }
         return (items, bytes);
     }
@@ -70,7 +72,8 @@ internal sealed class SavedTables(MergedBackup backup, RestoreSelection selectio
         var mode = replaces ? ItemBatchMode.Replace : ItemBatchMode.Keep;
         var status = target.HidesUnfinishedTables ? TableStatus.Creating : TableStatus.Active;
         foreach (var table in Definitions) await target.Write(BatchOf(table with { Status = status }, mode, []), cancelled);
-        var (sent, done) = (new Queue<Task<OutcomeCounts>>(), default(OutcomeCounts));
+        var sent = new Queue<Task<OutcomeCounts>>();
+        var done = default(OutcomeCounts);
         foreach (var batch in Batches(parts.Where(part => part.Bucket.Name == TableBucket.Name).SelectMany(ItemsOf), mode))
         {
             if (sent.Count == InFlight) done = done.Plus(await sent.Dequeue());
@@ -100,16 +103,20 @@ internal sealed class SavedTables(MergedBackup backup, RestoreSelection selectio
 
     private IEnumerable<ItemBatch> Batches(IEnumerable<(ulong Table, Item Item)> items, ItemBatchMode mode)
     {
-        var (table, batch, bytes) = (0UL, new List<Item>(), 0L);
+        var table = 0UL;
+        var batch = new List<Item>();
+        var bytes = 0L;
         foreach (var (next, item) in items)
         {
             if (batch.Count > 0 && (next != table || batch.Count == ItemBatch.MaxItems || bytes >= ItemBatch.FullBytes))
             {
                 yield return BatchOf(_tables[table], mode, batch);
-                (batch, bytes) = ([], 0);
+                batch = [];
+                bytes = 0;
             }
             batch.Add(item);
-            (table, bytes) = (next, bytes + item.Bytes.Length);
+            table = next;
+            bytes += item.Bytes.Length;
         }
         if (batch.Count > 0) yield return BatchOf(_tables[table], mode, batch);
     }

@@ -44,7 +44,8 @@ internal static partial class TimeText
             { Minutes: > 0 } span => $"{span.Minutes} min {span.Seconds} s",
             var span => $"{span.Seconds} s",
         };
-        var (clock, age) = (time.ToString("yyyy-MM-dd HH:mm:ss.FFF", Invariant), time > now ? "from now" : "ago");
+        var clock = time.ToString("yyyy-MM-dd HH:mm:ss.FFF", Invariant);
+        var age = time > now ? "from now" : "ago";
         return time.Offset == TimeSpan.Zero
             ? $"{clock} UTC ({distance} {age})"
             : $"{clock} {time.ToString("zzz", Invariant)} ({Exact(time)}, {distance} {age})";

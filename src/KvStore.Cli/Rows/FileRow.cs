@@ -71,13 +71,15 @@ internal sealed record FileRow(BucketName? Bucket, Key Key, ReadOnlyMemory<byte>
     /// <summary>Splits members into copies of this row of about <c>maxBytes</c> each. A larger member gets its own row.</summary>
     public IEnumerable<FileRow> With(IEnumerable<Member> members, int maxBytes)
     {
-        var (taken, bytes) = (new List<Member>(), 0L);
+        var taken = new List<Member>();
+        var bytes = 0L;
         foreach (var member in members)
         {
             if (taken.Count > 0 && bytes + BytesOf(member) > maxBytes)
             {
                 yield return this with { Members = taken };
-                (taken, bytes) = ([], 0);
+                taken = [];
+                bytes = 0;
             }
             taken.Add(member);
             bytes += BytesOf(member);

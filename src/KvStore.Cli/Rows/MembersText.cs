@@ -81,7 +81,8 @@ internal static class MembersText
 
     private static string JsonOf(ObjectType type, IReadOnlyList<Member> members, Func<ReadOnlyMemory<byte>, string> text)
     {
-        var (bytes, hasExpiries) = (new ArrayBufferWriter<byte>(), members.Any(member => member.ExpiresAt != 0));
+        var bytes = new ArrayBufferWriter<byte>();
+        var hasExpiries = members.Any(member => member.ExpiresAt != 0);
         var isArray = IsArray(type) || hasExpiries || type == ObjectType.Stream;
         using (var json = new Utf8JsonWriter(bytes, RowWriter.Readable))
         {
@@ -112,7 +113,8 @@ internal static class MembersText
 
     private static Member ArrayCellOf(JsonProperty cell, Func<string, byte[]> bytes)
     {
-        var (isCursor, value) = (cell.Name == Cursor, TextOf(cell.Value));
+        var isCursor = cell.Name == Cursor;
+        var value = TextOf(cell.Value);
         if (!ulong.TryParse(isCursor ? value : cell.Name, CultureInfo.InvariantCulture, out var index)
             || (index == ulong.MaxValue && !isCursor))
             throw new JsonException();
@@ -132,8 +134,9 @@ internal static class MembersText
     {
         var field = new Member(bytes(TextOf(item.GetProperty("field"))), bytes(TextOf(item.GetProperty("value"))));
         if (!item.TryGetProperty("expires_at", out var expiry) || JsonCells.TextOf(expiry) is not { } word) return field;
-        return RowCells.Instant(word) is <= Member.MaxExpiry and var at
-            ? field with { ExpiresAt = at }
+        var at = RowCells.Instant(word);
+        return at <= Member.MaxExpiry
+            ? field with { ExpiresAt = at.Value }
             : throw new BadRowException(
                 $"A field's expires_at {ReadDiagnostics.Quote(word)} must be a time before the year 4199 with its zone, "
                 + "such as 2030-01-31T12:00:00Z, or seconds or milliseconds since 1970.");

@@ -19,7 +19,8 @@ internal static class RdbRows
 
     public static IEnumerable<FileRow> Read(Stream file, ReadDiagnostics diagnostics)
     {
-        (diagnostics.Unit, file.Position) = ("byte", 0);
+        diagnostics.Unit = "byte";
+        file.Position = 0;
         var rdb = new RdbFile(buffer => file.ReadExactly(buffer.Span), file.Length);
         using var rows = rdb.Entries(diagnostics.Note).TakeWhile(_ => !diagnostics.IsFull)
             .SelectMany(entry => RowsOf(entry, diagnostics)).GetEnumerator();
@@ -42,7 +43,8 @@ internal static class RdbRows
     /// <summary>Returns an entry's rows. A rejection is known only at the end of the value, so the last row carries it.</summary>
     private static IEnumerable<FileRow> RowsOf(RdbEntry entry, ReadDiagnostics diagnostics)
     {
-        var (bucket, value) = (FileRow.BucketOf(entry.Database), entry.Value);
+        var bucket = FileRow.BucketOf(entry.Database);
+        var value = entry.Value;
         if (!Key.TryCreate(entry.Key, out var key, out var wrong))
         {
             diagnostics.Refuse(entry.Offset, wrong, ReadDiagnostics.NameOf(bucket, entry.Key.Span));

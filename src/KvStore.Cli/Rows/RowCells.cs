@@ -63,7 +63,8 @@ internal sealed partial class RowCells
     public FileRow ToRow(long line, long now)
     {
         var isGone = IsDump && Word(Column.Type) == "none";
-        var (type, database) = (isGone ? ObjectType.Bytes : Type(), Database());
+        var type = isGone ? ObjectType.Bytes : Type();
+        var database = Database();
         if (!Key.TryCreate(Bytes(Column.Key, Column.KeyEncoding), out var key, out var wrong)) throw Refused(wrong);
         var value = type == ObjectType.Bytes ? Bytes(Column.Value, Column.ValueEncoding) : [];
         return new FileRow(Bucket(database), key, value, isGone ? Expired : Expiry(now), Sibling())
@@ -175,9 +176,17 @@ internal sealed partial class RowCells
         : BucketName.TryCreate(word, out var name, out var wrong) ? name
         : throw Wrong(Column.Bucket, $"is not a valid bucket name. {wrong.TrimEnd('.')}");
 
-    private int Sibling() => Word(Column.Sibling) is not { } word ? 0
-        : Number(word) is >= 1 and <= int.MaxValue and var number && decimal.IsInteger(number) ? (int)number
-        : throw Wrong(Column.Sibling, "must be a positive integer");
+    private int Sibling()
+    {
+        if (Word(Column.Sibling) is not { } word) return 0;
+        return (int)(PositiveInteger(word, int.MaxValue) ?? throw Wrong(Column.Sibling, "must be a positive integer"));
+    }
+
+    private static long? PositiveInteger(string word, long max)
+    {
+        if (Number(word) is not { } number || !decimal.IsInteger(number)) return null;
+        return number >= 1 && number <= max ? (long)number : null;
+    }
 
     private StreamMark Mark() => Word(Column.Export)?.ToLowerInvariant() switch
     {
@@ -197,8 +206,8 @@ internal sealed partial class RowCells
             when IsDump && decimal.TryParse(ttl, NumberStyles.AllowDecimalPoint, CultureInfo.InvariantCulture, out var left)
                 && left < 1e11m =>
             now + (long)(left * 1000),
-        (null, { } ttl) => Number(ttl) is >= 1 and < 1e9m and var seconds && decimal.IsInteger(seconds)
-            ? now + (long)seconds * 1000
+        (null, { } ttl) => PositiveInteger(ttl, max: 999_999_999) is { } seconds
+            ? now + seconds * 1000
             : throw Wrong(Column.Ttl, "must be a positive number of whole seconds, in digits only, or empty for no expiry"),
         ({ } at, var ttl) when ttl is null || IsDump =>
             Instant(at)

@@ -26,7 +26,9 @@ internal sealed class LineEditor(string prompt, Func<string, IReadOnlyList<strin
             Console.Write(prompt);
             return Console.In.ReadLine();
         }
-        (_line, _cursor, _shown) = ("", 0, _before.Count);
+        _line = "";
+        _cursor = 0;
+        _shown = _before.Count;
         while (true)
         {
             Draw();
@@ -115,7 +117,8 @@ internal sealed class LineEditor(string prompt, Func<string, IReadOnlyList<strin
     private void Draw()
     {
         // A terminal whose size was never set reports a width of 0.
-        var width = Console.WindowWidth is > 0 and var columns ? columns : UsualWidth;
+        var columns = Console.WindowWidth;
+        var width = columns > 0 ? columns : UsualWidth;
         var shown = prompt.Length <= width / 2 ? prompt : "> ";
         var window = LineWindow.Of(_line, _cursor, width - shown.Length);
         Console.Write($"\r{shown}{window.BeforeCursor}{window.AfterCursor}\e[K\r{shown}{window.BeforeCursor}");

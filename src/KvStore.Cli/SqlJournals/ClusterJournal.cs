@@ -59,7 +59,8 @@ internal sealed class ClusterJournal(KvClient client, BucketName bucket, TimeSpa
     /// <summary>Replaces the marker, unless another program has changed it.</summary>
     public async Task Mark(JournalLayout layout)
     {
-        var (text, attempts) = (layout.Encode(), 0);
+        var text = layout.Encode();
+        var attempts = 0;
         var result = await _retries.Until(
             () =>
             {
@@ -69,7 +70,8 @@ internal sealed class ClusterJournal(KvClient client, BucketName bucket, TimeSpa
             ProblemOf);
         var wasApplied = attempts > 1 && result.Data.GetValueOrDefault().Span.SequenceEqual(text);
         if (!result.IsDone && !wasApplied) throw Superseded();
-        (MarkerVersion, Reader) = (result.Version, new JournalReader(bucket, layout, Send));
+        MarkerVersion = result.Version;
+        Reader = new JournalReader(bucket, layout, Send);
     }
 
     public PartitionId PartitionOf(Key partitionKey) => _ring.PartitionOf(new BucketKey(bucket, partitionKey));

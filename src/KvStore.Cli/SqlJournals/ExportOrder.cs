@@ -17,7 +17,9 @@ internal static class ExportOrder
     /// <param name="processed">The number of them that each projection has processed. It is counted down.</param>
     public static IEnumerable<ExportedEvent> Arrange(IEnumerable<ExportedEvent> events, long[] processed)
     {
-        var (held, heldIds, heldBytes) = (new List<ExportedEvent>(), new HashSet<Key>(), 0L);
+        var held = new List<ExportedEvent>();
+        var heldIds = new HashSet<Key>();
+        var heldBytes = 0L;
         var waiting = processed.Index().Where(one => one.Item > 0).Aggregate(0UL, (mask, one) => mask | 1UL << one.Index);
         var work = new Stack<ExportedEvent>();
         foreach (var next in events)
@@ -39,7 +41,9 @@ internal static class ExportOrder
                 }
                 if (waiting == before) continue;
                 for (var i = held.Count - 1; i >= 0; i--) work.Push(held[i]);
-                (held, heldIds, heldBytes) = ([], [], 0);
+                held = [];
+                heldIds = [];
+                heldBytes = 0;
             }
         }
         if (held.Count > 0) throw Impossible();

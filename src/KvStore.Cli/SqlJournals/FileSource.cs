@@ -76,7 +76,9 @@ internal sealed class FileSource : ISqlSource
         void Read(FoundTable? table, Action<SqlCells> onRow)
         {
             if (table is null) return;
-            var (file, step, rows) = (_files[table.Table], $"reading {table.Name}", 0L);
+            var file = _files[table.Table];
+            var step = $"reading {table.Name}";
+            var rows = 0L;
             var places = table.Columns.ToDictionary(column => column.Key, column => file.Header.IndexOf(column.Value));
             file.Read(Cells ?? (file.HasUnknownSyntax ? detected : CellSyntax.Quoted), cells =>
             {

@@ -50,7 +50,8 @@ internal sealed class ImportRequests(ClusterJournal journal, long run)
     /// <summary>The indexes of one partition share requests, because an application may have a tag for each entity.</summary>
     public Task Index(List<ImportedEvent> events)
     {
-        var (all, tags) = (new List<IndexEntry>(events.Count), new Dictionary<Key, List<IndexEntry>>());
+        var all = new List<IndexEntry>(events.Count);
+        var tags = new Dictionary<Key, List<IndexEntry>>();
         foreach (var (id, ordering, stored) in events)
         {
             var bytes = stored.Payload.Length;
@@ -75,8 +76,10 @@ internal sealed class ImportRequests(ClusterJournal journal, long run)
     public async Task Delete(Key id, long to)
     {
         var request = new DeleteEvents(journal.Reader.SliceOf(id), journal.Layout.IndexesAll, id, to);
-        while (DeleteEvents.ReadReply(await journal.Send(request)) is not DeleteOutcome.Complete and var outcome)
+        while (true)
         {
+            var outcome = DeleteEvents.ReadReply(await journal.Send(request));
+            if (outcome == DeleteOutcome.Complete) break;
             if (outcome == DeleteOutcome.IndexBehind)
                 throw new TransferAbortedException("An index of the journal is behind. kv status lists the nodes that are down.");
         }

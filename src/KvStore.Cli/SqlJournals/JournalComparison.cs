@@ -37,14 +37,16 @@ internal sealed class JournalComparison : IDisposable
     /// <exception cref="TransferAbortedException">The source is not a later state of what has been imported.</exception>
     public async Task Run(ISqlSource source, ClusterJournal? journal, Action<string, long> progress)
     {
-        var (rows, purged) = (0L, new HashSet<byte[]>(KeyOrder.Instance));
+        var rows = 0L;
+        var purged = new HashSet<byte[]>(KeyOrder.Instance);
         Start = LastOrdering = journal?.Layout.Importing ?? 0;
         if (journal is not null)
         {
             await foreach (var row in journal.Rows(JournalKeys.TombstoneArea)) purged.Add(row.Key);
             await foreach (var row in journal.Rows(JournalKeys.HeadArea))
             {
-                var (id, head) = (JournalKeys.IdOf(row.Key), JournalHead.Decode(row.Value));
+                var id = JournalKeys.IdOf(row.Key);
+                var head = JournalHead.Decode(row.Value);
                 _entities.Add(id.Span, id, (default, head.Highest, head.DeletedTo));
                 progress("comparing", ++rows);
             }
@@ -104,7 +106,9 @@ internal sealed class JournalComparison : IDisposable
                     + "If the id was erased there, remove it with kv journal purge. To start again, drop the bucket.");
             if (summary.Events > summary.Last - summary.First + 1)
                 throw new TransferAbortedException($"Two events of {SqlValues.Quote(id)} have the same sequence number.");
-            (Ids, Events, LastOrdering) = (Ids + 1, Events + summary.Events, Math.Max(LastOrdering, summary.LastOrdering));
+            Ids++;
+            Events += summary.Events;
+            LastOrdering = Math.Max(LastOrdering, summary.LastOrdering);
             if (summary.LastCopied > highest && late.Count <= MaxLateIds) late[id] = highest;
         }
         if (LastOrdering > ImportedEvent.MaxOrdering)
@@ -114,13 +118,15 @@ internal sealed class JournalComparison : IDisposable
 
     private IEnumerable<(SnapshotKey Source, long StoredTime)> PairedSnapshots()
     {
-        var (key, storedTime) = (default(SnapshotKey), Absent);
+        var key = default(SnapshotKey);
+        var storedTime = Absent;
         foreach (var (id, side, _) in _snapshots.Read())
         {
             if (id != key.Id || side.SequenceNr != key.SequenceNr)
             {
                 if (!key.Id.IsNone) yield return (key, storedTime);
-                (key, storedTime) = (new SnapshotKey(id, side.SequenceNr, Absent), Absent);
+                key = new SnapshotKey(id, side.SequenceNr, Absent);
+                storedTime = Absent;
             }
             key = key with { Timestamp = Math.Max(key.Timestamp, side.SourceTime) };
             storedTime = Math.Max(storedTime, side.StoredTime);

@@ -81,7 +81,9 @@ internal sealed class JournalExport(ClusterJournal journal, ISqlTarget target, s
 
     private ExportReport WriteJournal(JournalScan scan, int projections)
     {
-        var (offsets, last, adapted) = (new long[projections], journal.Layout.ImportedTo, 0L);
+        var offsets = new long[projections];
+        var last = journal.Layout.ImportedTo;
+        var adapted = 0L;
         Begin(target.Schema.Journal);
         foreach (var (ordering, row, stored) in Ordered(scan))
         {
@@ -153,7 +155,9 @@ internal sealed class JournalExport(ClusterJournal journal, ISqlTarget target, s
     private bool Begin(FoundTable? table)
     {
         if (table is null) return false;
-        (_table, _step, _rows) = (table, $"writing {table.Name}", 0);
+        _table = table;
+        _step = $"writing {table.Name}";
+        _rows = 0;
         target.Begin(table);
         return true;
     }

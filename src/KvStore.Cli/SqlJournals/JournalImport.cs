@@ -90,7 +90,8 @@ internal sealed class JournalImport(ISqlSource source, ClusterJournal journal, A
     /// <summary>Batches overlap, so that no slice or index waits for another. Only the position advances in order.</summary>
     private async Task CopyEvents(JournalComparison plan, ImportRequests requests)
     {
-        var (window, newest) = (new Queue<Task>(), Task.CompletedTask);
+        var window = new Queue<Task>();
+        var newest = Task.CompletedTask;
         try
         {
             foreach (var batch in source.Events(plan.Start).Batches(row => row.Event.CostFor(row.Id), BatchCost))
@@ -122,7 +123,8 @@ internal sealed class JournalImport(ISqlSource source, ClusterJournal journal, A
 
     private async Task<long> CopySnapshots(JournalComparison plan, ImportRequests requests)
     {
-        var (snapshots, count) = (source.Snapshots(plan.NewSnapshots), 0L);
+        var snapshots = source.Snapshots(plan.NewSnapshots);
+        var count = 0L;
         foreach (var batch in snapshots.Batches(one => one.Value.Length + SnapshotOverhead, BatchCost))
         {
             // The requests for snapshots name no run, so a superseded run stops here.

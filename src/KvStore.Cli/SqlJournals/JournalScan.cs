@@ -38,7 +38,8 @@ internal sealed class JournalScan(ClusterJournal journal, IReadOnlyList<Projecti
         if (journal.Layout.IndexesAll) await AddIndex(joined, JournalKeys.AllEvents, OfAll);
         await foreach (var row in journal.Rows(JournalKeys.HeadArea))
         {
-            var (id, head) = (JournalKeys.IdOf(row.Key), JournalHead.Decode(row.Value));
+            var id = JournalKeys.IdOf(row.Key);
+            var head = JournalHead.Decode(row.Value);
             if (head.IsPurged)
                 throw new TransferAbortedException($"The purge of {SqlValues.Quote(id)} is unfinished. Run it again first.");
             Add(joined, id, new Joined(head.Highest, OfHead));
@@ -85,15 +86,27 @@ internal sealed class JournalScan(ClusterJournal journal, IReadOnlyList<Projecti
 
     private void Rank(SortedRecords<Joined> joined)
     {
-        var (entries, current, last, rank, count) = (new List<Joined>(), default(Key), 0L, 0L, 0L);
+        var entries = new List<Joined>();
+        var current = default(Key);
+        var last = 0L;
+        var rank = 0L;
+        var count = 0L;
         foreach (var (id, value, row) in joined.Read())
         {
-            if (id != current) (entries, current, last, rank) = ([], id, 0, 0);
+            if (id != current)
+            {
+                entries = [];
+                current = id;
+                last = 0;
+                rank = 0;
+            }
             if (value.Kind < OfEvent) entries.Add(value);
             if (value.Kind == OfHead && value.SequenceNr > last) _deleted.Add(id.Span, id, value.SequenceNr);
             if (value.Kind != OfEvent) continue;
             var stored = JournalEvent.Decode(last = value.SequenceNr, row, out var chunk);
-            var (processed, pending, isImported) = (0UL, 0UL, journal.Layout.IsImported(chunk));
+            var processed = 0UL;
+            var pending = 0UL;
+            var isImported = journal.Layout.IsImported(chunk);
             foreach (var entry in entries.Where(entry => entry.SequenceNr == stored.SequenceNr && entry.Chunk == chunk))
             {
                 if (entry.Kind == OfAll) rank = Math.Max(rank, entry.Offset);

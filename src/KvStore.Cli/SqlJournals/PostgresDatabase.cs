@@ -15,7 +15,9 @@ internal sealed class PostgresDatabase : IDisposable
     public PostgresDatabase(
         string connectionString, string? schema, SqlMapping mapping, bool isReadOnly, CancellationToken cancelled)
     {
-        (Connection, Mapping, _cancelled) = (new NpgsqlConnection(Settings(connectionString)), mapping, cancelled);
+        Connection = new NpgsqlConnection(Settings(connectionString));
+        Mapping = mapping;
+        _cancelled = cancelled;
         try
         {
             Connection.Open();

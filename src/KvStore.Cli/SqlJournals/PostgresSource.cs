@@ -43,7 +43,8 @@ internal sealed class PostgresSource(PostgresDatabase database) : ISqlSource
             """, position);
         foreach (var row in parts)
         {
-            var (highest, ordering) = (row.GetInt64(2), row.GetInt64(3));
+            var highest = row.GetInt64(2);
+            var ordering = row.GetInt64(3);
             yield return (IdIn(row), row.GetBoolean(1)
                 ? new EntitySummary(highest, ordering)
                 : new EntitySummary(highest, ordering, row.GetInt64(4), row.GetInt64(5), highest, row.GetInt64(6)));
@@ -71,7 +72,8 @@ internal sealed class PostgresSource(PostgresDatabase database) : ISqlSource
         ImportedEvent? current = null;
         foreach (var row in rows)
         {
-            var (ordering, listed) = (row.GetInt64(6), TextIn(row, 9));
+            var ordering = row.GetInt64(6);
+            var listed = TextIn(row, 9);
             if (current is not null && current.Ordering == ordering)
             {
                 if (listed.Length > 0) current = current.WithTag(Shared(listed)[0]);

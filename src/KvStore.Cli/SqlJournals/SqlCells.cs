@@ -36,11 +36,15 @@ internal readonly struct SqlCells(List<string> cells, Dictionary<string, int> pl
         : Cell(column).Contains(':', StringComparison.Ordinal) ? throw Wrong(column, "a time such as 2026-12-31 23:59:59.123")
         : Number(column);
 
-    public SerializedValue Value(string serializer, string bytes) => new(
-        Text(serializer).Length == 0 ? SerializedValue.NoSerializer
-        : Number(serializer) is > int.MinValue and <= int.MaxValue and var id ? (int)id
-        : throw Wrong(serializer, "a 32-bit number"),
-        Text(SqlTable.Manifest), Bytes(bytes));
+    public SerializedValue Value(string serializer, string bytes) =>
+        new(SerializerId(serializer), Text(SqlTable.Manifest), Bytes(bytes));
+
+    private int SerializerId(string column)
+    {
+        if (Text(column).Length == 0) return SerializedValue.NoSerializer;
+        var id = Number(column);
+        return id is > int.MinValue and <= int.MaxValue ? (int)id : throw Wrong(column, "a 32-bit number");
+    }
 
     private byte[] Bytes(string column)
     {

@@ -74,7 +74,8 @@ internal sealed partial class SqlFile
         using var text = new BoundedText(file, _encoding);
         for (var skipped = 0; skipped < _headerLine; skipped++) text.ReadLine();
         using var rows = new CsvSplitter(text, _separator, _isPadded, hasQuotes: syntax == CellSyntax.Quoted);
-        var (line, width) = (_headerLine + 1, Header.FindLastIndex(name => name.Length > 0) + 1);
+        var line = _headerLine + 1;
+        var width = Header.FindLastIndex(name => name.Length > 0) + 1;
         try
         {
             for (; rows.Next() is { } cells; line = _headerLine + rows.LinesRead + 1)

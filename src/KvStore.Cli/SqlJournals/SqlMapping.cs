@@ -24,7 +24,8 @@ internal sealed record SqlMapping(IReadOnlyDictionary<string, string> Names, str
         FoundTable? Table(SqlTable table, bool isNeeded)
         {
             if (Pick(table.Name, table.Names, names, isNeeded, "There is no table") is not { } name) return null;
-            var (present, columns) = (columnsOf(table, name), new OrderedDictionary<string, string>());
+            var present = columnsOf(table, name);
+            var columns = new OrderedDictionary<string, string>();
             foreach (var known in table.Columns)
             {
                 var key = $"{table.Name}.{known[0]}";

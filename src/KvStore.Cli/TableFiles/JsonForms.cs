@@ -20,7 +20,8 @@ internal static class JsonForms
     public static bool BeginsLikeTable(string start)
     {
         var reader = new Utf8JsonReader(Encoding.UTF8.GetBytes(start), isFinalBlock: false, state: default);
-        var (name, isTable) = ("", false);
+        var name = "";
+        var isTable = false;
         try
         {
             if (!reader.Read() || reader.TokenType != JsonTokenType.StartObject) return false;

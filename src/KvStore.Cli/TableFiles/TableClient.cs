@@ -23,7 +23,8 @@ internal sealed class TableClient(FailoverClient nodes, CancellationToken cancel
     /// <summary>Returns the names of the tables that the account may read, in order.</summary>
     public async Task<List<string>> List()
     {
-        var (names, after) = (new List<string>(), "");
+        var names = new List<string>();
+        var after = "";
         do
         {
             var page = await Send(HttpMethod.Get, $"?after={after}");

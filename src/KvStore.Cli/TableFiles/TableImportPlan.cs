@@ -70,9 +70,18 @@ internal sealed class TableImportPlan(
 
     public long Refused { get; private set; }
 
-    private string? NameForUndefined => options.Into ?? (options.Tables is [var only] ? only : null)
-        ?? (options.Definition is { } given && NameIn(TargetTable.Unwrapped(given)) is not Undefined and var name ? name : null)
-        ?? input.TableName;
+    private string? NameForUndefined =>
+        options.Into ?? (options.Tables is [var only] ? only : null) ?? NameInGivenDefinition ?? input.TableName;
+
+    private string? NameInGivenDefinition
+    {
+        get
+        {
+            if (options.Definition is not { } given) return null;
+            var name = NameIn(TargetTable.Unwrapped(given));
+            return name == Undefined ? null : name;
+        }
+    }
 
     /// <param name="progress">Displays the progress.</param>
     /// <param name="skipped">Receives each item skipped because of <see cref="TableImportOptions.SkipsRefused"/>.</param>
@@ -80,7 +89,8 @@ internal sealed class TableImportPlan(
     /// <exception cref="CliException">The input and the options do not name a usable table.</exception>
     public async Task<ReadDiagnostics> Check(ProgressLine progress, Action<string> skipped, CancellationToken cancelled)
     {
-        var (diagnostics, read) = (new ReadDiagnostics(options.SkipsRefused ? skipped : null), 0L);
+        var diagnostics = new ReadDiagnostics(options.SkipsRefused ? skipped : null);
+        var read = 0L;
         using var keys = new RepeatedKeys();
         foreach (var (source, (line, _, item, definition)) in Read(diagnostics))
         {
@@ -104,14 +114,16 @@ internal sealed class TableImportPlan(
         if (_bySource.Count == 0) await Add(Undefined, null);
         CheckComplete(read);
         _repeated = keys.Find(cancelled);
-        (Repeated, Refused) = (Enumerable.Range(0, _repeated.Length).Count(index => _repeated[index]), diagnostics.Refused);
+        Repeated = Enumerable.Range(0, _repeated.Length).Count(index => _repeated[index]);
+        Refused = diagnostics.Refused;
         return diagnostics;
     }
 
     /// <exception cref="TransferAbortedException">The input has changed since it was checked.</exception>
     public IEnumerable<(TargetTable Table, Item Item)> Entries()
     {
-        var (diagnostics, index) = (new ReadDiagnostics(), 0);
+        var diagnostics = new ReadDiagnostics();
+        var index = 0;
         foreach (var (source, (_, _, item, _)) in Read(diagnostics))
         {
             if (diagnostics.Mistakes.Count > 0 || !_bySource.TryGetValue(source, out var table)) throw Changed();
@@ -150,7 +162,8 @@ internal sealed class TableImportPlan(
     /// <summary>Returns each entry with the name that its table has in the input.</summary>
     private IEnumerable<(string Source, TableEntry Entry)> Read(ReadDiagnostics diagnostics)
     {
-        var (defined, source) = (Undefined, Undefined);
+        var defined = Undefined;
+        var source = Undefined;
         foreach (var entry in input.Entries(options, diagnostics, () => _bySource.GetValueOrDefault(source)?.Schema))
         {
             if (entry is { Table: null, Definition: { } definition }) defined = NameIn(definition);

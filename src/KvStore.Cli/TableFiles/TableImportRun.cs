@@ -47,7 +47,8 @@ internal sealed class TableImportRun(TableImportPlan plan, TableClient cluster, 
         var tables = await CreateTables(stop);
         if (saved?.Tables != tables) Doubts.Clear();
         folder.Save(Place = saved?.Tables == tables ? saved : new TableImportPosition(tables, 0, 0));
-        if (Place.Written + Place.Kept is > 0 and var done)
+        var done = Place.Written + Place.Kept;
+        if (done > 0)
             Console.Error.WriteLine($"resuming after {ProgressLine.Count(done, "item")}");
         var limit = new SendLimit(Place.Written + Place.Kept, Place.Sent, rate, SaveSent);
         try
@@ -141,16 +142,20 @@ internal sealed class TableImportRun(TableImportPlan plan, TableClient cluster, 
 
     private IEnumerable<(TargetTable Table, List<string> Items)> Batches(int maxItems)
     {
-        var (current, batch, length) = (default(TargetTable), new List<string>(), 0);
+        var current = default(TargetTable);
+        var batch = new List<string>();
+        var length = 0;
         foreach (var (table, item) in plan.Entries().Skip((int)(Place.Written + Place.Kept)))
         {
             if (batch.Count > 0 && (table.Name != current!.Name || batch.Count == maxItems || length >= ItemBatch.FullBytes))
             {
                 yield return (current, batch);
-                (batch, length) = ([], 0);
+                batch = [];
+                length = 0;
             }
             batch.Add(ItemJson.ToText(item));
-            (current, length) = (table, length + System.Text.Encoding.UTF8.GetByteCount(batch[^1]));
+            current = table;
+            length += System.Text.Encoding.UTF8.GetByteCount(batch[^1]);
         }
         if (batch.Count > 0) yield return (current!, batch);
     }

@@ -33,7 +33,8 @@ internal sealed class TableInput
     {
         var data = Path.Combine(folder, "data");
         if (!Directory.Exists(data)) data = folder;
-        var (json, csv) = (FilesIn(data, ".json", ".jsonl"), FilesIn(data, ".csv", ".tsv"));
+        var json = FilesIn(data, ".json", ".jsonl");
+        var csv = FilesIn(data, ".csv", ".tsv");
         (_paths, _skipsCsv) = json.Length > 0 ? (json, csv.Length > 0) : (csv, false);
         if (_paths.Length == 0)
             throw new CliException(

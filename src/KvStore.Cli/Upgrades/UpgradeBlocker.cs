@@ -32,7 +32,8 @@ internal sealed record UpgradeBlocker(string Kind, string Message)
 
     private static IEnumerable<UpgradeBlocker> OfMember(MemberFacts member)
     {
-        var (node, kv) = ($"node {member.Name}", Installation.Kv);
+        var node = $"node {member.Name}";
+        var kv = Installation.Kv;
         if (member.Silence is { } silence) yield return new("down", $"{node} {silence}");
         if (member.Reported is not { } reported) yield break;
         if (!reported.IsReady)

@@ -39,7 +39,8 @@ internal static class ContactPoint
     /// <exception cref="ArgumentException">The list is empty, or a contact point is invalid.</exception>
     public static List<Address> ParseAll(IEnumerable<string> contactPoints, string clusterName, string protocol)
     {
-        var (addresses, mistakes) = (new List<Address>(), new List<string>());
+        var addresses = new List<Address>();
+        var mistakes = new List<string>();
         foreach (var text in contactPoints)
         {
             ArgumentNullException.ThrowIfNull(text, nameof(contactPoints));

@@ -15,7 +15,8 @@ internal sealed class CoordinatorRefs
     /// <param name="coordinators">The coordinators of the members that have a valid address.</param>
     public CoordinatorRefs(Ring ring, IReadOnlyDictionary<NodeId, NodeRoute> coordinators)
     {
-        (Ring, _coordinators) = (ring, coordinators);
+        Ring = ring;
+        _coordinators = coordinators;
         foreach (var (node, coordinator) in coordinators) _nodes[coordinator.Address] = node;
         _order = [.. _coordinators.Keys.Order()];
     }

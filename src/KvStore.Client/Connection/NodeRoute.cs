@@ -93,7 +93,8 @@ internal sealed class NodeRoute(
     public void Flush()
     {
         _unflushed?.Flush();
-        (_unflushed, _gatheredBytes) = (null, 0);
+        _unflushed = null;
+        _gatheredBytes = 0;
     }
 
     /// <summary>Records that the node has replied.</summary>
@@ -122,7 +123,8 @@ internal sealed class NodeRoute(
                 break;
             case Changed.Refused refused when refused.DirectConnection == _connection:
                 _connection.Cut();
-                (_connection, Refusal) = (null, refused.Reason);
+                _connection = null;
+                Refusal = refused.Reason;
                 state.OnRefused(clock());
                 break;
             case Changed.Answered { Answer.DirectConnection: { } connection }:

@@ -40,7 +40,8 @@ internal sealed class RemoteClock
         // The node's clock has stood still, as that of a suspended machine does, so the earlier readings no longer hold.
         if (_readAt is not null && pingedAt is { } before && nodeTime < Translate(before)) _readings = new MessageAge(MaxDrift);
         _readings.OnReceived(nodeTime, now);
-        (_readAt, _isPinged) = (now, false);
+        _readAt = now;
+        _isPinged = false;
     }
 
     /// <summary>Translates a time on the client's clock to the node's. It needs at least one reading.</summary>

@@ -54,7 +54,11 @@ internal sealed class RouteState(TimeSpan silence)
     /// <param name="isAnswered">Whether the message always gets a reply, so that silence indicates a failure.</param>
     public RouteStep OnSend(TimeSpan now, bool isAnswered)
     {
-        if (_route == Route.DirectConnection && now - _doubtedSince >= silence) (_route, _notBefore) = (Route.None, now);
+        if (_route == Route.DirectConnection && now - _doubtedSince >= silence)
+        {
+            _route = Route.None;
+            _notBefore = now;
+        }
         if (_route is Route.None or Route.Remoting && now >= _notBefore)
         {
             _route = Route.Connecting;
@@ -75,23 +79,48 @@ internal sealed class RouteState(TimeSpan silence)
         };
     }
 
-    public void OnConnection() =>
-        (_route, _waitsSince, _doubtedSince, _wasHeard, MustAbort) = (Route.DirectConnection, null, null, false, false);
+    public void OnConnection()
+    {
+        _route = Route.DirectConnection;
+        _waitsSince = null;
+        _doubtedSince = null;
+        _wasHeard = false;
+        MustAbort = false;
+    }
 
     public void OnSentWithoutDeadline() => MustAbort = true;
 
-    public void OnDirectUnsupported(TimeSpan now) => (_route, _notBefore) = (Route.Remoting, now + Remembered);
+    public void OnDirectUnsupported(TimeSpan now)
+    {
+        _route = Route.Remoting;
+        _notBefore = now + Remembered;
+    }
 
-    public void OnUnreachable(TimeSpan now) => (_route, _notBefore) = (Route.None, now + Pause);
+    public void OnUnreachable(TimeSpan now)
+    {
+        _route = Route.None;
+        _notBefore = now + Pause;
+    }
 
     /// <summary>Records a lost connection. If it had delivered a reply, reconnecting needs no pause.</summary>
-    public void OnLost(TimeSpan now) => (_route, _notBefore) = (Route.None, _wasHeard ? now : now + Pause);
+    public void OnLost(TimeSpan now)
+    {
+        _route = Route.None;
+        _notBefore = _wasHeard ? now : now + Pause;
+    }
 
     public void OnRefused(TimeSpan now)
     {
         _loginPause = _loginPause < MaxLoginPause ? 2 * _loginPause : MaxLoginPause;
-        (_route, _notBefore) = (Route.None, now + _loginPause);
+        _route = Route.None;
+        _notBefore = now + _loginPause;
     }
 
-    public void OnHeard() => (_waitsSince, _doubtedSince, _wasHeard, _loginPause) = (null, null, true, Pause);
+    public void OnHeard()
+    {
+        _waitsSince = null;
+        _doubtedSince = null;
+        _wasHeard = true;
+        _loginPause = Pause;
+    }
 }

@@ -19,7 +19,8 @@ internal sealed class EntityListing(JournalReader journal, byte[] prefix)
     public async Task<(List<(Key Id, JournalHead Head)> Ids, byte[]? Next)> Page(byte[] position, int limit)
     {
         var heads = RowRange.WithPrefix([JournalKeys.HeadArea, .. prefix]);
-        var (found, next) = (new List<(Key Id, JournalHead Head)>(), (byte[]?)KeyOrder.Max(position, heads.Begin));
+        var found = new List<(Key Id, JournalHead Head)>();
+        var next = (byte[]?)KeyOrder.Max(position, heads.Begin);
         for (var round = 0; round < MaxRounds && found.Count < limit && next is not null; round++)
         {
             if (!heads.Contains(next))
@@ -60,7 +61,8 @@ internal sealed class EntityListing(JournalReader journal, byte[] prefix)
     /// <summary>Returns the first rows of a range in all slices, up to the key that each of them has reached.</summary>
     private async Task<(List<Row> Rows, bool HasMore)> Merged(RowRange range, int limit)
     {
-        var (slices, share) = (journal.Layout.Slices, Math.Min(limit, limit / journal.Layout.Slices + 16));
+        var slices = journal.Layout.Slices;
+        var share = Math.Min(limit, limit / journal.Layout.Slices + 16);
         var pages = await Task.WhenAll(Enumerable.Range(0, slices).Select(
             slice => journal.Range(new ReadRange(journal.Slice(slice), range.Begin, range.End, Descending: false, share))));
         var reached = pages.Where(page => page.HasMore).Select(page => page.Rows[^1].Key).Min(KeyOrder.Instance);

@@ -65,7 +65,8 @@ internal sealed class JournalReader(BucketName bucket, JournalLayout layout, Fun
     /// <summary>Reads a page of the headers of an id's snapshots, oldest first, and whether it has an upload.</summary>
     public async Task<(List<SnapshotHeader> Headers, bool HasMore, bool HasUpload)> Snapshots(Key id, long from, int limit)
     {
-        var (first, end) = (JournalKeys.Snapshot(id, (ulong)from), JournalKeys.Snapshot(id, ulong.MaxValue));
+        var first = JournalKeys.Snapshot(id, (ulong)from);
+        var end = JournalKeys.Snapshot(id, ulong.MaxValue);
         var page = await Range(
             new ReadRange(SliceOf(id), first, end, Descending: false, limit) { Counter = JournalKeys.Upload(id) });
         return (page.Rows.ConvertAll(row => SnapshotHeader.Decode(row.Value)), page.HasMore, !page.Counter.IsEmpty);
@@ -80,7 +81,8 @@ internal sealed class JournalReader(BucketName bucket, JournalLayout layout, Fun
     {
         if (first.IsEmpty && (first = await SnapshotPart(id, header, 0)).IsEmpty) return null;
         if (header.Parts == 1) return first;
-        var (bytes, length) = (new byte[header.Parts * SnapshotHeader.PartBytes], first.Length);
+        var bytes = new byte[header.Parts * SnapshotHeader.PartBytes];
+        var length = first.Length;
         first.CopyTo(bytes);
         for (var part = 1; part < header.Parts; part++)
         {
@@ -137,7 +139,8 @@ internal sealed class JournalReader(BucketName bucket, JournalLayout layout, Fun
     public async Task<List<(IndexEntry Entry, JournalEvent Event)>> Fetch(
         Key index, Queue<ListedEvent> entries, int maxEvents = 2048, int maxBytes = 4 << 20)
     {
-        var (page, bytes) = (new List<ListedEvent>(), 0L);
+        var page = new List<ListedEvent>();
+        var bytes = 0L;
         while (page.Count < maxEvents && bytes < maxBytes && entries.TryDequeue(out var next))
         {
             page.Add(next);
@@ -160,7 +163,8 @@ internal sealed class JournalReader(BucketName bucket, JournalLayout layout, Fun
     /// </summary>
     private async Task<List<(IndexEntry Entry, JournalEvent Event)>> FetchFrom(Key index, int slice, ListedEvent[] entries)
     {
-        var (listsIds, found) = (index == JournalKeys.PersistenceIds, new List<(IndexEntry, JournalEvent)>(entries.Length));
+        var listsIds = index == JournalKeys.PersistenceIds;
+        var found = new List<(IndexEntry, JournalEvent)>(entries.Length);
         var keys = Array.ConvertAll(
             entries, one => listsIds ? JournalKeys.Head(one.Entry.Id) : JournalKeys.Event(one.Entry.Id, one.Entry.SequenceNr));
         foreach (var (listed, row) in entries.Zip(await Get(_slices[slice], keys)))

@@ -27,8 +27,12 @@ internal sealed class HeldLock : IKvLock
 
     private HeldLock(KvClient client, LockTerms terms, ulong version, TimeSpan sentAt)
     {
-        (_client, _terms, _bucket) = (client, terms, client.Strong(terms.Key.Bucket));
-        (FencingToken, _version, _heldUntil) = (version, version, sentAt + terms.HeldFor);
+        _client = client;
+        _terms = terms;
+        _bucket = client.Strong(terms.Key.Bucket);
+        FencingToken = version;
+        _version = version;
+        _heldUntil = sentAt + terms.HeldFor;
         _release = new(() => CallerContext.Without(Delete));
     }
 

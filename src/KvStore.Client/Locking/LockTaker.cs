@@ -22,7 +22,8 @@ internal sealed class LockTaker(KvClient client)
     /// <exception cref="KvException">The lock's holder could not be determined by the deadline.</exception>
     public async Task<HeldLock?> TryTake(LockTerms terms, TimeSpan deadline, CancellationToken cancelled)
     {
-        var ((bucket, key), mayHold) = (terms.Key, false);
+        var (bucket, key) = terms.Key;
+        var mayHold = false;
         await client.EnsureBucket(bucket, BucketPolicy.Strong, cancelled);
         while (true)
         {

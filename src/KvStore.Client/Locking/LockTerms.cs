@@ -31,9 +31,12 @@ internal sealed record LockTerms(BucketKey Key, string Owner, TimeSpan Duration,
     public bool IsOwn(StrongResult found) => found.Data is { } value && value.Span.SequenceEqual(Value);
 
     /// <summary>Returns the duration in a holder's value, or null if the value is not a lock.</summary>
-    public static TimeSpan? DurationOf(ReadOnlySpan<byte> value) =>
-        value.IndexOf((byte)' ') is > 0 and var end
-        && int.TryParse(value[..end], NumberStyles.None, CultureInfo.InvariantCulture, out var milliseconds)
-            ? TimeSpan.FromMilliseconds(milliseconds)
-            : null;
+    public static TimeSpan? DurationOf(ReadOnlySpan<byte> value)
+    {
+        var end = value.IndexOf((byte)' ');
+        return end > 0
+            && int.TryParse(value[..end], NumberStyles.None, CultureInfo.InvariantCulture, out var milliseconds)
+                ? TimeSpan.FromMilliseconds(milliseconds)
+                : null;
+    }
 }

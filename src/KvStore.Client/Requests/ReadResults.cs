@@ -59,7 +59,7 @@ internal static class ReadResults
     private static ReadResult Known(ClientProtocol.GetDone done, int attempts, ConflictPolicy policy, long wallMilliseconds)
     {
         var shown = SiblingView.Shown(done.State, policy, wallMilliseconds);
-        if (shown is [{ Type: not ObjectType.Bytes and var type }])
+        if (shown is [{ Type: var type }] && type != ObjectType.Bytes)
             return new ReadResult
             {
                 Status = ReadStatus.WrongType,

@@ -114,7 +114,11 @@ internal sealed class RequestRun(
         _isInDoubt |= !isContacted || (verdict.MayBeApplied && !isLookup);
         _isLookedUp |= isLookup;
         // A reply from a node that was not contacted is attributed to the oldest attempt.
-        if (!isContacted) (index, late) = (_open.Count > 0 ? 0 : -1, _overdue.Count > 0 ? 0 : -1);
+        if (!isContacted)
+        {
+            index = _open.Count > 0 ? 0 : -1;
+            late = _overdue.Count > 0 ? 0 : -1;
+        }
         // A node with two attempts may have answered the older one.
         if (late >= 0 && (index < 0 || IsExclusive)) _overdue.RemoveAt(late);
         else if (index >= 0 && IsExclusive && verdict.MayStillStart && !isLookup) _open[index].IsAnswered = true;

@@ -39,7 +39,8 @@ internal sealed class SiteOrder(SlowNodes slow)
 
         bool Precedes(NodeId node, NodeId other)
         {
-            var (rank, otherRank) = (RankOf(node), RankOf(other));
+            var rank = RankOf(node);
+            var otherRank = RankOf(other);
             return rank != otherRank ? rank < otherRank : rank == Rank.Primary && isRead && slow.Distances.IsNearer(node, other);
         }
 

@@ -44,7 +44,10 @@ internal sealed class SlowNodes
     public void OnReply(NodeId node, TimeSpan now)
     {
         if (_members.TryGetValue(node, out var traffic) && traffic.Unanswered > 0)
-            (traffic.Unanswered, traffic.SilentSince) = (traffic.Unanswered - 1, now);
+        {
+            traffic.Unanswered--;
+            traffic.SilentSince = now;
+        }
     }
 
     /// <summary>A node that is cut off refuses requests promptly, so no delay would cause a probe.</summary>
@@ -59,7 +62,9 @@ internal sealed class SlowNodes
         // Some requests never get a reply, and would keep a healthy node under watch for ever.
         if (sentAt > traffic.SilentSince) traffic.Unanswered = 0;
         traffic.ProbedAt = null;
-        (traffic.IsCutOff, traffic.HasFailed, traffic.ReportedAt) = (storage == StorageHealth.CutOff, false, now);
+        traffic.IsCutOff = storage == StorageHealth.CutOff;
+        traffic.HasFailed = false;
+        traffic.ReportedAt = now;
         _table.OnProbeReply(node, sentAt, traffic.IsCutOff ? default : storage, now);
     }
 

@@ -114,7 +114,8 @@ internal static class CommandRights
 
     private static Invocation? RestrictSteps(Rights rights, Invocation transaction)
     {
-        var (arguments, bytes) = (default(ReadOnlyMemory<byte>[]), InvocationCodec.MaxSize(transaction));
+        var arguments = default(ReadOnlyMemory<byte>[]);
+        var bytes = InvocationCodec.MaxSize(transaction);
         for (var i = Transaction.FirstStepOf(transaction); i < transaction.Arguments.Count; i++)
         {
             var encoded = transaction.Arguments[i];

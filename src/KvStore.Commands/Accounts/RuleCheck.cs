@@ -78,11 +78,13 @@ internal static class RuleCheck
     private static int IndexOfDenied(
         Rights selector, Invocation invocation, KeyPositions range, IReadOnlyList<ReadOnlyMemory<byte>> among)
     {
-        var (arguments, last) = (invocation.Arguments, range.LastOf(among.Count));
+        var arguments = invocation.Arguments;
+        var last = range.LastOf(among.Count);
         if (range.First > last) return -1;
         var command = NamedCommand.Find(invocation.Name, arguments[0].Span)!;
         // A list of keys need not have the order of the arguments.
-        var (first, hasMetFirst) = (arguments[invocation.Name == "BITOP" ? 1 : 0], false);
+        var first = arguments[invocation.Name == "BITOP" ? 1 : 0];
+        var hasMetFirst = false;
         for (var i = range.First - 1; i < last; i += range.Step)
         {
             var isFirst = !hasMetFirst && among[i].Span.SequenceEqual(first.Span);

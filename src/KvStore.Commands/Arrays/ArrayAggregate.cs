@@ -14,7 +14,9 @@ internal static class ArrayAggregate
 
     public static OnArray Parse(Arguments arguments)
     {
-        var (first, last, operation) = (arguments.ArrayIndex(1), arguments.ArrayIndex(2), arguments.Option(3));
+        var first = arguments.ArrayIndex(1);
+        var last = arguments.ArrayIndex(2);
+        var operation = arguments.Option(3);
         OnArray body = operation switch
         {
             "USED" => array => MemberReplies.Of(array.CountIn(first, last)),

@@ -16,7 +16,11 @@ internal static class ArrayArguments
     public static ulong[] ArrayIndexes(this Arguments arguments, int step = 1) =>
         [.. Enumerable.Range(0, (arguments.Count - 1) / step).Select(i => arguments.ArrayIndex(1 + i * step))];
 
-    public static int Limit(this Arguments arguments, int at) => arguments.Integer(at) is > 0 and var limit
-        ? (int)Math.Min(limit, int.MaxValue)
-        : throw new RefusedException("LIMIT must be positive");
+    public static int Limit(this Arguments arguments, int at)
+    {
+        var limit = arguments.Integer(at);
+        return limit > 0
+            ? (int)Math.Min(limit, int.MaxValue)
+            : throw new RefusedException("LIMIT must be positive");
+    }
 }

@@ -32,7 +32,7 @@ internal static class ArrayCommands
         Define("ARINSERT", -3, Stores | Fast | NeedsMajority, "Writes elements at the cursor.", CursorCommands.Insert),
         Define("ARRING", -4, Stores | NeedsMajority, "Writes elements into a ring buffer.", CursorCommands.Ring),
         Define("ARNEXT", 2, Reads | Fast, "Returns the cursor.",
-            _ => array => array.Next is < ulong.MaxValue and var next ? ArrayCells.ReplyOf(next) : Reply.None),
+            _ => array => array.Next < ulong.MaxValue ? ArrayCells.ReplyOf(array.Next) : Reply.None),
         Define("ARSEEK", 3, Removes | Fast | NeedsMajority, "Moves the cursor.", CursorCommands.Seek),
         Define("ARLASTITEMS", -3, Reads | Many, "Returns the positions before the cursor. [REV]", CursorCommands.LastItems),
         Define("ARINFO", -2, Reads, "Describes an array. Its numbers of slices are 0.", Describe),
@@ -48,7 +48,8 @@ internal static class ArrayCommands
 
     private static OnArray SetRun(Arguments arguments)
     {
-        var (first, count) = (arguments.ArrayIndex(1), arguments.Count - 2);
+        var first = arguments.ArrayIndex(1);
+        var count = arguments.Count - 2;
         if ((ulong)count > ulong.MaxValue - first) throw new RefusedException("array index overflow");
         return array => MemberReplies.Of(Enumerable.Range(0, count).Count(i => array.Put(first + (ulong)i, arguments[2 + i])));
     }
@@ -67,7 +68,8 @@ internal static class ArrayCommands
 
     private static OnArray GetRange(Arguments arguments)
     {
-        var (first, last) = (arguments.ArrayIndex(1), arguments.ArrayIndex(2));
+        var first = arguments.ArrayIndex(1);
+        var last = arguments.ArrayIndex(2);
         return array => Math.Max(first, last) - Math.Min(first, last) < MaxPositions
             ? MemberReplies.List(array.Positions(first, last))
             : throw new RefusedException($"range exceeds maximum of {MaxPositions} items");
@@ -75,7 +77,8 @@ internal static class ArrayCommands
 
     private static OnArray Scan(Arguments arguments)
     {
-        var (first, last) = (arguments.ArrayIndex(1), arguments.ArrayIndex(2));
+        var first = arguments.ArrayIndex(1);
+        var last = arguments.ArrayIndex(2);
         var limit = arguments.Count switch
         {
             3 => int.MaxValue,

@@ -16,7 +16,9 @@ internal sealed class ArraySearch
 
     public static OnArray Parse(Arguments arguments)
     {
-        var (first, last, search) = (Bound(arguments, 1), Bound(arguments, 2), new ArraySearch());
+        var first = Bound(arguments, 1);
+        var last = Bound(arguments, 2);
+        var search = new ArraySearch();
         for (var i = 3; i < arguments.Count; i++)
         {
             var keyword = arguments.Option(i);
@@ -45,7 +47,8 @@ internal sealed class ArraySearch
 
     private Reply.List Run(ArrayDraft array, ulong? first, ulong? last)
     {
-        var (tests, end) = (_predicates.ConvertAll(one => TestOf(one.Kind, one.Pattern, array.Work)), Math.Max(array.Length, 1));
+        var tests = _predicates.ConvertAll(one => TestOf(one.Kind, one.Pattern, array.Work));
+        var end = Math.Max(array.Length, 1);
         return MemberReplies.List(array.Elements(first ?? end - 1, last ?? end - 1)
             .Where(one => _needsAll ? tests.TrueForAll(test => test(one.Value.Span)) : tests.Exists(test => test(one.Value.Span)))
             .Take(_limit).Select(one => _withValues ? ArrayCells.PairOf(one) : ArrayCells.ReplyOf(ArrayCells.IndexOf(one))));

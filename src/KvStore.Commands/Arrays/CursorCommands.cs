@@ -12,12 +12,14 @@ internal static class CursorCommands
     /// <summary>The length stands for the last size. A resize keeps the newest elements, back to the first gap.</summary>
     public static OnArray Ring(Arguments arguments)
     {
-        var size = arguments.AtLeast(1, long.MinValue, "invalid size") is > 0 and var given
+        var given = arguments.AtLeast(1, long.MinValue, "invalid size");
+        var size = given > 0
             ? (ulong)given
             : throw new RefusedException("size must be positive");
         return array =>
         {
-            var (length, next) = (array.Length, array.Next);
+            var length = array.Length;
+            var next = array.Next;
             var hasWrapped = next > 0 && next < length;
             if (size == length || (size > length && !hasWrapped)) return Append(array, arguments.From(2), size);
             var kept = array.Newest(((next > 0 ? next : length) - 1) % length, Math.Min(size, length))
@@ -44,7 +46,8 @@ internal static class CursorCommands
         if (count > 0 && arguments.Count == 3 && arguments.Option(2) != "REV") throw RefusedException.Syntax();
         return array =>
         {
-            var (length, next) = (array.Length, array.Next);
+            var length = array.Length;
+            var next = array.Next;
             if (length == 0) return new Reply.List([]);
             var newest = MemberReplies.List(
                 array.Newest((next > 0 ? next : length) - 1, Math.Min(count, (ulong)array.Count)));

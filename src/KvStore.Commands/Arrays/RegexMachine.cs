@@ -39,7 +39,8 @@ internal sealed class RegexMachine(WorkBudget work)
         _following.Clear();
         for (var i = 0; i <= text.Length; i++)
         {
-            var (before, after) = (i == 0 ? Outside : (char)text[i - 1], i == text.Length ? Outside : (char)text[i]);
+            var before = i == 0 ? Outside : (char)text[i - 1];
+            var after = i == text.Length ? Outside : (char)text[i];
             _position++;
             for (_active.Push(Start); _active.TryPop(out var index);)
             {

@@ -88,7 +88,8 @@ internal sealed class RegexParser(string text, WorkBudget work)
     private (int Min, int Max) Bounds()
     {
         if (_at == text.Length) throw Invalid("Missing '}'");
-        var (start, min) = (_at, Number());
+        var start = _at;
+        var min = Number();
         var max = Take(",") ? Number() : min;
         if (_at == start || !Take("}") || (max >= 0 && min > max)) throw Invalid("Invalid contents of {}");
         if (Math.Max(min, max) > MaxRepeats) throw Invalid($"Maximum repetition in {{}} larger than {MaxRepeats}");
@@ -137,12 +138,19 @@ internal sealed class RegexParser(string text, WorkBudget work)
         'x' => Literal(Hexadecimal()),
         'Q' => throw Invalid(@"\Q is not supported. Escape each character"),
         >= '0' and <= '9' => throw new RefusedException("regular expression backreferences are not supported"),
-        _ => Literal("tnrfae".IndexOf(letter, StringComparison.Ordinal) is >= 0 and var i ? "\t\n\r\f\a\e"[i] : letter),
+        _ => Literal(Unescaped(letter)),
     };
+
+    private static char Unescaped(char letter)
+    {
+        var index = "tnrfae".IndexOf(letter, StringComparison.Ordinal);
+        return index >= 0 ? "\t\n\r\f\a\e"[index] : letter;
+    }
 
     private char Hexadecimal()
     {
-        var (isBraced, digits) = (Take("{"), "0");
+        var isBraced = Take("{");
+        var digits = "0";
         while (digits.Length < 3 && char.IsAsciiHexDigit(Current)) digits += text[_at++];
         if (isBraced && !Take("}")) throw Invalid("Missing '}'");
         return (char)int.Parse(digits, NumberStyles.AllowHexSpecifier, CultureInfo.InvariantCulture);
@@ -150,7 +158,8 @@ internal sealed class RegexParser(string text, WorkBudget work)
 
     private Part Bracket()
     {
-        var (isNegated, set) = (Take("^"), new bool[256]);
+        var isNegated = Take("^");
+        var set = new bool[256];
         do
         {
             if (Take("[.") || Take("[=")) throw Invalid("Unknown collating element");

@@ -21,10 +21,13 @@ internal static class BitFields
 
     public static OnKey Parse(Arguments arguments, bool mayWrite)
     {
-        var (operations, overflow, lastWritten) = (new List<Operation>(), Overflow.Wrap, -1L);
+        var operations = new List<Operation>();
+        var overflow = Overflow.Wrap;
+        var lastWritten = -1L;
         for (var i = 1; i < arguments.Count; i++)
         {
-            var (keyword, left) = (arguments.Option(i), arguments.Count - 1 - i);
+            var keyword = arguments.Option(i);
+            var left = arguments.Count - 1 - i;
             if (keyword == "OVERFLOW")
             {
                 overflow = OverflowOf(arguments.Option(++i));

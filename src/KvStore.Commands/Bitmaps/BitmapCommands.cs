@@ -63,11 +63,14 @@ internal static class BitmapCommands
 
     private static OnKey Position(Arguments arguments)
     {
-        var bit = arguments.Integer(1) is (0 or 1) and var given
+        var given = arguments.Integer(1);
+        var bit = given is (0 or 1)
             ? given == 1
             : throw new RefusedException("The bit argument must be 1 or 0.");
         if (arguments.Count > 5) throw RefusedException.Syntax();
-        var (first, unit, hasEnd) = (arguments.Count > 2 ? arguments.Integer(2) : 0, UnitOf(arguments, 4), arguments.Count > 3);
+        var first = arguments.Count > 2 ? arguments.Integer(2) : 0;
+        var unit = UnitOf(arguments, 4);
+        var hasEnd = arguments.Count > 3;
         var last = hasEnd ? arguments.Integer(3) : -1;
         return (current, at) =>
         {

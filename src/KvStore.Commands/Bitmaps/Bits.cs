@@ -43,7 +43,9 @@ internal static class Bits
     /// <summary>Counts the set bits in a range of offsets within the string.</summary>
     public static long Count(ReadOnlySpan<byte> bytes, RankRange range)
     {
-        var (start, end, count) = (range.Start, range.End, 0L);
+        var start = range.Start;
+        var end = range.End;
+        var count = 0L;
         for (; start < end && start % 8 != 0; start++) count += Get(bytes, start) ? 1 : 0;
         for (; (end - start) % 64 != 0; end--) count += Get(bytes, end - 1) ? 1 : 0;
         foreach (var word in MemoryMarshal.Cast<byte, ulong>(bytes[(int)(start / 8)..(int)(end / 8)]))
@@ -60,7 +62,8 @@ internal static class Bits
             if (Get(bytes, offset) == bit) return offset;
         }
         var whole = bytes[(int)(offset / 8)..(int)(range.End / 8)];
-        offset += 8L * (whole.IndexOfAnyExcept(bit ? byte.MinValue : byte.MaxValue) is >= 0 and var index ? index : whole.Length);
+        var index = whole.IndexOfAnyExcept(bit ? byte.MinValue : byte.MaxValue);
+        offset += 8L * (index >= 0 ? index : whole.Length);
         for (; offset < range.End; offset++)
         {
             if (Get(bytes, offset) == bit) return offset;

@@ -72,7 +72,9 @@ internal sealed class CopyEvaluation(
     /// <summary>After the first miss, the later commands still run, so that one fetch brings what all of them need.</summary>
     private bool TryEvaluate(CommandContext at, IWorkMemory? memory)
     {
-        var (state, steps, bytes) = (new Dictionary<KeyCopy, KeyValue>(_changed), 0L, 0L);
+        var state = new Dictionary<KeyCopy, KeyValue>(_changed);
+        var steps = 0L;
+        var bytes = 0L;
         for (var i = Results.Count; i < commands.Count && steps < MaxSharedSteps && bytes < MaxSharedBytes; i++)
         {
             var used = new HashSet<KeyCopy>();
@@ -85,7 +87,8 @@ internal sealed class CopyEvaluation(
             };
             var reply = Run(keys, i, at with { Random = new SplitMix64(at.Random + (ulong)i).Next() });
             if (keys.Work.LacksMemory) return false;
-            var (isFinal, runsAlone) = (!copies.IsIncomplete, isLarge(reply));
+            var isFinal = !copies.IsIncomplete;
+            var runsAlone = isLarge(reply);
             if (runsAlone && i > 0) break;
             steps += keys.Work.Steps + ScriptLimits.Steps + keys.Effort.ExtraSteps - keys.Effort.StepsLeft;
             if (isFinal && Full is not null && LacksRoom(keys, i, state))

@@ -62,7 +62,8 @@ internal sealed class CopyPageWriter(Members members, FieldBuffer fields, WorkBu
 
     private void WritePathTo(ReadOnlySpan<byte> name)
     {
-        var (node, rank) = (Open(RootAt(_trees[0])), 0L);
+        var node = Open(RootAt(_trees[0]));
+        var rank = 0L;
         while (_budget > 0 && node is CellNode.Branch branch)
         {
             var index = branch.IndexOf(name);
@@ -75,11 +76,13 @@ internal sealed class CopyPageWriter(Members members, FieldBuffer fields, WorkBu
     private CellNode? Find(PageAddress page)
     {
         if (Array.IndexOf(_trees, page.Tree) < 0) return null;
-        var (node, rank) = (RootAt(page.Tree), page.Rank);
+        var node = RootAt(page.Tree);
+        var rank = page.Rank;
         if (rank >= node.Count) return null;
         while (node.Height > page.Height)
         {
-            var (children, index) = (((CellNode.Branch)Open(node)).Children, 0);
+            var children = ((CellNode.Branch)Open(node)).Children;
+            var index = 0;
             while (rank >= children[index].Count) rank -= children[index++].Count;
             node = children[index];
         }

@@ -65,9 +65,12 @@ internal sealed class KeyCopy(ReadOnlyMemory<byte> key, Action<KeyCopy> onMiss) 
     public bool TryAdd(ReadOnlyMemory<byte> reply)
     {
         var fields = new FieldReader(reply);
-        var (mark, exists) = (fields.Number(), fields.Flag());
-        (ExpiryTime, IsolatedWriter) = (fields.Time(), (uint)fields.Count(uint.MaxValue));
-        var (expiresAt, type) = (fields.Time(), (ObjectType)fields.Count((long)ObjectTypes.Last));
+        var mark = fields.Number();
+        var exists = fields.Flag();
+        ExpiryTime = fields.Time();
+        IsolatedWriter = (uint)fields.Count(uint.MaxValue);
+        var expiresAt = fields.Time();
+        var type = (ObjectType)fields.Count((long)ObjectTypes.Last);
         var value = new KeyValue(exists, fields.Bytes(), expiresAt) { Stamp = mark, Type = type };
         value = type == ObjectType.Bytes
             ? value with { Earlier = EarlierSiblings.Read(ref fields) }
@@ -104,7 +107,9 @@ internal sealed class KeyCopy(ReadOnlyMemory<byte> key, Action<KeyCopy> onMiss) 
 
     private CellMap ReadRoots(ref FieldReader fields, ObjectType type)
     {
-        var (bytes, latestExpiry, roots) = (fields.Count(), fields.Time(), new CellNode?[CellMap.Trees]);
+        var bytes = fields.Count();
+        var latestExpiry = fields.Time();
+        var roots = new CellNode?[CellMap.Trees];
         Array.Fill(roots, CellNode.Empty);
         foreach (var tree in PageAddress.TreesOf(type))
             roots[tree] = new PageAddress(tree, (int)fields.Count(PageCodec.MaxHeight), Rank: 0).Link(fields.Count());
@@ -115,7 +120,9 @@ internal sealed class KeyCopy(ReadOnlyMemory<byte> key, Action<KeyCopy> onMiss) 
     /// <summary>Returns the unfetched subtrees nearest to the first missed page, with about this size in total.</summary>
     private long[] HolesFor(long bytes)
     {
-        var (missed, members, holes) = (PageAddress.Of(_missed[0]), Value.Members!, new List<long>());
+        var missed = PageAddress.Of(_missed[0]);
+        var members = Value.Members!;
+        var holes = new List<long>();
         var links = _pages.Where(page => PageAddress.Of(page.Key) is { Height: > 0 } branch && branch.Tree == missed.Tree)
             .SelectMany(page => (PageCodec.Read(page.Value) as CellNode.Branch)?.Children ?? []).OfType<CellNode.Stored>()
             .Where(link => !_pages.ContainsKey(link.Page));

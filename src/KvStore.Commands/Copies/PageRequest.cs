@@ -27,7 +27,8 @@ internal sealed record PageRequest(long[] Missed, ReadOnlyMemory<byte>[] Names, 
     public static PageRequest Parse(ReadOnlyMemory<byte> bytes)
     {
         var fields = new FieldReader(bytes);
-        var (missed, ahead) = (ReadPages(ref fields), ReadPages(ref fields));
+        var missed = ReadPages(ref fields);
+        var ahead = ReadPages(ref fields);
         var names = new ReadOnlyMemory<byte>[fields.Items()];
         for (var i = 0; i < names.Length; i++) names[i] = fields.Bytes();
         var request = new PageRequest(missed, names, ahead, fields.Count(BatchLimits.MaxWrittenBytes));

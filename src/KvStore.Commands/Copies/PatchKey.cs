@@ -53,7 +53,8 @@ internal sealed record PatchKey(ReadOnlyMemory<byte> Key, ReadOnlyMemory<byte> E
     /// <exception cref="MissingPageException">The new members are on pages that have not been fetched.</exception>
     public static Invocation Of(ReadOnlyMemory<byte> key, KeyValue before, KeyValue after)
     {
-        var (fields, kind) = (new FieldBuffer(), KindOf(before, after));
+        var fields = new FieldBuffer();
+        var kind = KindOf(before, after);
         fields.Count((int)kind);
         fields.Count(after.ExpiresAt);
         fields.Count((int)after.Type);
@@ -91,8 +92,10 @@ internal sealed record PatchKey(ReadOnlyMemory<byte> Key, ReadOnlyMemory<byte> E
     public override Reply Run(KeyValues keys, CommandContext at)
     {
         var fields = new FieldReader(Encoded);
-        var (kind, expiresAt) = ((Kind)fields.Count((long)Kind.Rebuild), fields.Time());
-        var (type, current) = ((ObjectType)fields.Count((long)ObjectTypes.Last), keys.Find(Key, at.ExpiryTime));
+        var kind = (Kind)fields.Count((long)Kind.Rebuild);
+        var expiresAt = fields.Time();
+        var type = (ObjectType)fields.Count((long)ObjectTypes.Last);
+        var current = keys.Find(Key, at.ExpiryTime);
         fields.Require(kind is not (Kind.Expire or Kind.Edit or Kind.Rebuild) || (current.Exists && current.Type == type));
         if (!fields.Require((kind >= Kind.Edit) == (type != ObjectType.Bytes))) return Damaged;
         Change[] changes = kind switch
@@ -142,7 +145,9 @@ internal sealed record PatchKey(ReadOnlyMemory<byte> Key, ReadOnlyMemory<byte> E
     private static Change[] ReadValue(ref FieldReader fields, long expiresAt, bool exists)
     {
         var put = new Change.Put(fields.Bytes(), expiresAt);
-        var (isReplaced, isIncremented, added) = (fields.Flag(), fields.Flag(), (long)fields.Number());
+        var isReplaced = fields.Flag();
+        var isIncremented = fields.Flag();
+        var added = (long)fields.Number();
         if (isIncremented) return [isReplaced || !exists ? put : new Change.Expire(expiresAt), put with { Added = added }];
         if (fields.IsDone) return [put];
         return [put with { IsPermanent = fields.Flag(), Earlier = EarlierSiblings.Read(ref fields) }];

@@ -9,7 +9,8 @@ internal static class PackedEncodings
     public static IEnumerable<ReadOnlyMemory<byte>> IntSet(ReadOnlyMemory<byte> packed)
     {
         var reader = new PayloadReader(packed);
-        var (size, count) = (reader.Number(4), reader.Number(4));
+        var size = reader.Number(4);
+        var count = reader.Number(4);
         if (size is not (2 or 4 or 8) || size * count != reader.Left) throw PayloadReader.Damaged();
         while (!reader.IsAtEnd) yield return reader.Digits((int)size);
     }
@@ -32,7 +33,8 @@ internal static class PackedEncodings
             };
             // The entry's size follows in seven bits a byte. How many bytes cannot be computed: for 16,383 Redis 7 writes three,
             // and current servers two.
-            var (size, stated) = (before - reader.Left, (long)reader.Byte());
+            var size = before - reader.Left;
+            var stated = (long)reader.Byte();
             while (stated < size) stated = (stated << 7) + (reader.Byte() & 0x7F);
             return stated == size ? entry : throw PayloadReader.Damaged();
         });
@@ -63,10 +65,13 @@ internal static class PackedEncodings
     {
         var reader = new PayloadReader(packed);
         reader.Byte();
-        while (reader.Byte() is not End and var first)
+        while (true)
         {
+            var first = reader.Byte();
+            if (first == End) break;
             yield return reader.Take(Length(first));
-            var (length, padding) = (Length(reader.Byte()), reader.Byte());
+            var length = Length(reader.Byte());
+            var padding = reader.Byte();
             yield return reader.Take(length);
             reader.Take(padding);
         }
@@ -79,8 +84,15 @@ internal static class PackedEncodings
         ReadOnlyMemory<byte> packed, int beforeCount, Func<PayloadReader, byte, ReadOnlyMemory<byte>> read)
     {
         var reader = new PayloadReader(packed);
-        var (bytes, _, count, found) = (reader.Number(4), reader.Take(beforeCount), reader.Number(2) & ushort.MaxValue, 0);
-        for (; reader.Byte() is not End and var first; found++) yield return read(reader, first);
+        var bytes = reader.Number(4);
+        _ = reader.Take(beforeCount);
+        var count = reader.Number(2) & ushort.MaxValue;
+        var found = 0;
+        for (var first = reader.Byte(); first != End; first = reader.Byte())
+        {
+            yield return read(reader, first);
+            found++;
+        }
         if (bytes != packed.Length || !reader.IsAtEnd || (count != found && count != ushort.MaxValue))
             throw PayloadReader.Damaged();
     }

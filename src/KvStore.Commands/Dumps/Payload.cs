@@ -17,7 +17,9 @@ internal static class Payload
 
     public static ReadOnlyMemory<byte> Write(KeyValue current, CommandContext at)
     {
-        var (encoding, writer, payload) = (EncodingOf(current, at), new PayloadWriter(), new ArrayBufferWriter<byte>());
+        var encoding = EncodingOf(current, at);
+        var writer = new PayloadWriter();
+        var payload = new ArrayBufferWriter<byte>();
         writer.Raw((byte)encoding.Type);
         foreach (var chunk in encoding.Write(writer)) payload.Write(chunk.Span);
         writer.Raw(encoding.Version, 0);

@@ -33,7 +33,11 @@ internal sealed class PayloadReader(ReadOnlyMemory<byte> bytes, WorkBudget? work
     /// <param name="read">Fills a buffer with the next bytes of a file.</param>
     /// <param name="length">The size of the file.</param>
     public PayloadReader(Action<Memory<byte>> read, long length)
-        : this(ReadOnlyMemory<byte>.Empty) => (_read, _unread) = (read, length);
+        : this(ReadOnlyMemory<byte>.Empty)
+    {
+        _read = read;
+        _unread = length;
+    }
 
     public long Left => _rest.Length + _unread;
 
@@ -76,7 +80,11 @@ internal sealed class PayloadReader(ReadOnlyMemory<byte> bytes, WorkBudget? work
 
     public long Length() => Length(Byte());
 
-    public long Length(byte first) => Unsigned(first) is <= MaxLength and var length ? (long)length : throw Damaged();
+    public long Length(byte first)
+    {
+        var length = Unsigned(first);
+        return length <= MaxLength ? (long)length : throw Damaged();
+    }
 
     public ReadOnlyMemory<byte> Text() => Byte() switch
     {
@@ -88,7 +96,8 @@ internal sealed class PayloadReader(ReadOnlyMemory<byte> bytes, WorkBudget? work
     /// <summary>Decompresses LZF, which consists of literal runs and back-references.</summary>
     private static byte[] Expand(PayloadReader input, int length)
     {
-        var (output, done) = (new byte[length], 0);
+        var output = new byte[length];
+        var done = 0;
         while (!input.IsAtEnd)
         {
             var (high, low) = int.DivRem(input.Byte(), 32);
@@ -97,7 +106,8 @@ internal sealed class PayloadReader(ReadOnlyMemory<byte> bytes, WorkBudget? work
                 done += input.Take(low + 1).Span.TryCopyTo(output.AsSpan(done)) ? low + 1 : throw Damaged();
                 continue;
             }
-            var (end, back) = (done + 2 + high + (high == 7 ? input.Byte() : 0), (low << 8) + input.Byte() + 1);
+            var end = done + 2 + high + (high == 7 ? input.Byte() : 0);
+            var back = (low << 8) + input.Byte() + 1;
             if (back > done || end > length) throw Damaged();
             for (; done < end; done++) output[done] = output[done - back];
         }
@@ -141,7 +151,8 @@ internal sealed class PayloadReader(ReadOnlyMemory<byte> bytes, WorkBudget? work
         var block = new byte[Math.Min(Math.Max(count, BlockBytes), Left)];
         _rest.CopyTo(block);
         _read(block.AsMemory(_rest.Length));
-        (_crcBeforeBlock, _unread) = (Checksum, Left - block.Length);
+        _crcBeforeBlock = Checksum;
+        _unread = Left - block.Length;
         _block = _rest = block;
     }
 }

@@ -25,8 +25,13 @@ internal sealed record RdbEncoding(RdbType Type, Func<PayloadWriter, IEnumerable
     public static RdbEncoding Of(ObjectType type, IEnumerable<Member> members)
     {
         if (type == ObjectType.Array) return new(RdbType.Array, writer => RdbArray.Write(members, writer));
-        var (count, earliest) = (0L, 0L);
-        foreach (var member in members) (count, earliest) = (count + 1, ExpiryTimes.Earlier(earliest, member.ExpiresAt));
+        var count = 0L;
+        var earliest = 0L;
+        foreach (var member in members)
+        {
+            count++;
+            earliest = ExpiryTimes.Earlier(earliest, member.ExpiresAt);
+        }
         var encoding = type switch
         {
             ObjectType.List => RdbType.List,
@@ -59,11 +64,13 @@ internal sealed record RdbEncoding(RdbType Type, Func<PayloadWriter, IEnumerable
 
     private static IEnumerable<ReadOnlyMemory<byte>> Chunks(StreamContent stream, RdbType encoding, PayloadWriter output)
     {
-        var (length, first) = (0L, StreamId.Zero);
+        var length = 0L;
+        var first = StreamId.Zero;
         output.Length(StreamNode.Split(stream.Entries).LongCount());
         foreach (var node in StreamNode.Split(stream.Entries))
         {
-            (first, length) = (length == 0 ? node[0].Id : first, length + node.Count);
+            first = length == 0 ? node[0].Id : first;
+            length += node.Count;
             output.Text(node[0].Id.ToBytes());
             output.Text(StreamNode.Write(node));
             if (output.IsFull) yield return output.TakeChunk();

@@ -65,18 +65,22 @@ internal sealed class RdbFile(Action<Memory<byte>> read, long length)
     public IEnumerable<RdbEntry> Entries(Action<string> note)
     {
         var version = VersionOf(_reader.Take(HeaderBytes).Span) ?? throw PayloadReader.Damaged();
-        var (database, expiresAt) = (0, 0L);
-        while ((Opcode)_reader.Byte() is not Opcode.End and var code)
+        var database = 0;
+        var expiresAt = 0L;
+        while (true)
         {
-            if (code == Opcode.Database)
-                database = _reader.Length() is <= int.MaxValue and var number ? (int)number : throw PayloadReader.Damaged();
+            var code = (Opcode)_reader.Byte();
+            if (code == Opcode.End) break;
+            if (code == Opcode.Database) database = ReadDatabase();
             else if (code == Opcode.ExpiryInMilliseconds) expiresAt = Math.Max(1, _reader.Number(sizeof(long)));
             else if (code == Opcode.ExpiryInSeconds) expiresAt = Math.Max(1, 1000 * _reader.Number(sizeof(int)));
             else if (code >= Opcode.Lowest && (code != Opcode.KeyMetadataOrSlotImport || version >= RdbValue.FirstValkeyVersion))
                 Skip(code, version, note);
             else
             {
-                var (offset, type, key) = (Position - 1, RdbValue.ReadType(_reader, (byte)code, version), _reader.Text());
+                var offset = Position - 1;
+                var type = RdbValue.ReadType(_reader, (byte)code, version);
+                var key = _reader.Text();
                 var value = new RdbValue(_reader, type);
                 if (!value.IsSkippable)
                     throw Unknown(
@@ -93,6 +97,12 @@ internal sealed class RdbFile(Action<Memory<byte>> read, long length)
         $"{what}, which this release can neither read nor skip (format version {version}). "
         + "Unless the file is damaged, copy the keys with MIGRATE.");
 
+    private int ReadDatabase()
+    {
+        var number = _reader.Length();
+        return number <= int.MaxValue ? (int)number : throw PayloadReader.Damaged();
+    }
+
     private void Skip(Opcode code, int version, Action<string> note)
     {
         switch (code)
@@ -104,7 +114,8 @@ internal sealed class RdbFile(Action<Memory<byte>> read, long length)
                 _reader.Byte();
                 break;
             case Opcode.Property:
-                var (name, value) = (_reader.Text(), _reader.Text());
+                var name = _reader.Text();
+                var value = _reader.Text();
                 if (name.Span.SequenceEqual("aof-base"u8) && value.Span.SequenceEqual("1"u8)) note(AppendOnlyBaseNote);
                 break;
             case Opcode.Functions:
@@ -126,8 +137,8 @@ internal sealed class RdbFile(Action<Memory<byte>> read, long length)
 
     private void Finish(int version, Action<string> note)
     {
-        var (computed, stored) =
-            (_reader.Checksum, version < FirstVersionWithChecksum ? 0 : (ulong)_reader.Number(sizeof(ulong)));
+        var computed = _reader.Checksum;
+        var stored = version < FirstVersionWithChecksum ? 0 : (ulong)_reader.Number(sizeof(ulong));
         if (stored == 0) note("The file was saved without a checksum, so damage can go unnoticed.");
         else if (stored != computed)
             throw new RdbFormatException("The checksum is wrong, so the file is damaged. Copy it again, or save a new one.");

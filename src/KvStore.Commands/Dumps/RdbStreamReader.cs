@@ -29,7 +29,8 @@ internal sealed class RdbStreamReader(PayloadReader reader, RdbType type)
     {
         for (var nodes = reader.Length(); nodes > 0; nodes--)
         {
-            var (master, packed) = (reader.Text(), reader.Text());
+            var master = reader.Text();
+            var packed = reader.Text();
             if (reader.OmittedBytes > 0) continue;
             if (master.Length != StreamId.Size) throw PayloadReader.Damaged();
             foreach (var entry in StreamNode.Read(StreamId.Read(master.Span), packed))
@@ -50,7 +51,8 @@ internal sealed class RdbStreamReader(PayloadReader reader, RdbType type)
 
     private StreamItem.Counters Counters()
     {
-        var (length, last) = (reader.Length(), Id());
+        var length = reader.Length();
+        var last = Id();
         if (length != _length && reader.OmittedBytes == 0) throw PayloadReader.Damaged();
         if (type < RdbType.Stream2) return new StreamItem.Counters(last, StreamId.Zero, length);
         Id(); // that of the first entry
@@ -59,10 +61,12 @@ internal sealed class RdbStreamReader(PayloadReader reader, RdbType type)
 
     private IEnumerable<StreamItem> Group(StreamItem.Counters stream)
     {
-        var (group, last) = (reader.Text(), Id());
+        var group = reader.Text();
+        var last = Id();
         yield return new StreamItem.Group(
             group, last, type >= RdbType.Stream2 ? AtLeast(GroupPosition.Unknown) : EntriesThrough(last, stream));
-        var (unowned, hasUnnamed) = (new Dictionary<StreamId, PendingEntry>(), false);
+        var unowned = new Dictionary<StreamId, PendingEntry>();
+        var hasUnnamed = false;
         for (var left = reader.Length(); left > 0; left--)
         {
             var entry = new PendingEntry(RawId(), Consumer: default, Time(), AtLeast(0));
@@ -70,7 +74,8 @@ internal sealed class RdbStreamReader(PayloadReader reader, RdbType type)
         }
         for (var consumers = reader.Length(); consumers > 0; consumers--)
         {
-            var (name, seenAt) = (reader.Text(), Time());
+            var name = reader.Text();
+            var seenAt = Time();
             hasUnnamed |= name.IsEmpty;
             var activeAt = type >= RdbType.Stream3 ? Time() : seenAt;
             yield return new StreamItem.GroupConsumer(group, new Consumer(name, seenAt, activeAt));

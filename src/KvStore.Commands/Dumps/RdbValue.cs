@@ -104,8 +104,7 @@ internal sealed class RdbValue
         RdbType.HashZipList => (ObjectType.Hash, Pairs(Packed(PackedEncodings.ZipList))),
         RdbType.HashListPack => (ObjectType.Hash, Pairs(Packed(PackedEncodings.ListPack))),
         RdbType.HashWithExpiry or RdbType.HashListPackWithExpiry => (ObjectType.Hash, RedisFieldsWithExpiry(type)),
-        RdbType.ValkeyHashWithExpiry =>
-            (ObjectType.Hash, Counted(() => Expiring(Field(), _reader.Number(sizeof(long)) is not -1 and var at ? at : null))),
+        RdbType.ValkeyHashWithExpiry => (ObjectType.Hash, Counted(ValkeyFieldWithExpiry)),
         RdbType.SortedSet =>
             (ObjectType.SortedSet, Counted(() => Scored(_reader.Text(), Score.Read(_reader.Take(Score.Size).Span)))),
         RdbType.SortedSetWithTextScores => (ObjectType.SortedSet, Counted(() => Scored(_reader.Text(), TextScore()))),
@@ -120,8 +119,8 @@ internal sealed class RdbValue
     private IEnumerable<Member> Unsupported(RdbType type)
     {
         var (what, skip) = UnsupportedValues.Begin(_reader, type);
-        (_refusal, IsSkippable) =
-            ($"{what} is not supported. Store the data in another type.", skip is not null);
+        _refusal = $"{what} is not supported. Store the data in another type.";
+        IsSkippable = skip is not null;
         return Skipping();
 
         IEnumerable<Member> Skipping()
@@ -159,11 +158,25 @@ internal sealed class RdbValue
     {
         var earliest = Math.Clamp(_reader.Number(sizeof(long)), 0, Member.MaxExpiry);
         return type == RdbType.HashWithExpiry
-            ? Counted(() => Expiring(at: _reader.Length() is > 0 and var after ? earliest + after - 1 : null, field: Field()))
+            ? Counted(() => RedisFieldWithExpiry(earliest))
             : Packed(PackedEncodings.ListPack).Chunk(3).Select(field =>
                 field is [var name, var value, var expiry] && ArgumentParser.TryInteger(expiry, out var at)
                     ? Expiring(new Member(name, value), at == 0 ? null : at)
                     : throw PayloadReader.Damaged());
+    }
+
+    /// <summary>Redis stores the distance from the earliest expiry plus one, and 0 for none.</summary>
+    private Member RedisFieldWithExpiry(long earliest)
+    {
+        var after = _reader.Length();
+        return Expiring(Field(), after > 0 ? earliest + after - 1 : null);
+    }
+
+    private Member ValkeyFieldWithExpiry()
+    {
+        var field = Field();
+        var at = _reader.Number(sizeof(long));
+        return Expiring(field, at == -1 ? null : at);
     }
 
     /// <summary>Valkey allows later expiries than Redis does.</summary>

@@ -96,6 +96,7 @@ internal sealed class RdbWriter(Func<IScratchFile> createFile) : IDisposable
     private void Reset()
     {
         _members.Dispose();
-        (_members, _stream) = (new MemberSpool(createFile), null);
+        _members = new MemberSpool(createFile);
+        _stream = null;
     }
 }

@@ -34,7 +34,8 @@ internal sealed class StreamCheck
 
     private string? Add(StreamEntry entry)
     {
-        (var before, _last) = (_last, entry.Id);
+        var before = _last;
+        _last = entry.Id;
         return _hasCounters ? $"The entry {entry.Id} must precede the item with the stream's last ID."
             : entry.Id <= before ? $"The entry {entry.Id} must have a higher ID than {before}."
             : entry.Fields().Length is var count && (count == 0 || count % 2 != 0)
@@ -44,7 +45,8 @@ internal sealed class StreamCheck
 
     private string? Add(StreamItem.Counters counters)
     {
-        (var isSecond, _hasCounters) = (_hasCounters, true);
+        var isSecond = _hasCounters;
+        _hasCounters = true;
         return isSecond ? "A stream has one item with its last ID."
             : counters.LastId < _last ? $"The stream's last ID must be at least that of its last entry, {_last}."
             : null;

@@ -21,7 +21,8 @@ internal static class StreamNode
     public static IEnumerable<StreamEntry> Read(StreamId master, ReadOnlyMemory<byte> packed)
     {
         using var items = PackedEncodings.ListPack(packed).GetEnumerator();
-        var (left, names) = (Count() + Count(), Texts(Count()));
+        var left = Count() + Count();
+        var names = Texts(Count());
         if (Number() != 0) throw PayloadReader.Damaged();
         for (; left > 0; left--)
         {
@@ -44,19 +45,25 @@ internal static class StreamNode
 
         long Number() => ArgumentParser.TryInteger(Text(), out var number) ? number : throw PayloadReader.Damaged();
 
-        long Count() => Number() is >= 0 and <= int.MaxValue and var count ? count : throw PayloadReader.Damaged();
+        long Count()
+        {
+            var count = Number();
+            return count is >= 0 and <= int.MaxValue ? count : throw PayloadReader.Damaged();
+        }
     }
 
     /// <summary>Groups entries into nodes.</summary>
     public static IEnumerable<List<StreamEntry>> Split(IEnumerable<StreamEntry> entries)
     {
-        var (node, bytes) = (new List<StreamEntry>(), 0L);
+        var node = new List<StreamEntry>();
+        var bytes = 0L;
         foreach (var entry in entries)
         {
             if (node.Count == MaxEntries || (node.Count > 0 && bytes + entry.Encoded.Length > MaxBytes))
             {
                 yield return node;
-                (node, bytes) = ([], 0);
+                node = [];
+                bytes = 0;
             }
             node.Add(entry);
             bytes += entry.Encoded.Length;
@@ -67,7 +74,9 @@ internal static class StreamNode
     /// <summary>Encodes a node, whose master ID is that of its first entry.</summary>
     public static byte[] Write(List<StreamEntry> entries)
     {
-        var (pack, master, names) = (new ListPackBuilder(), entries[0].Id, NamesOf(entries[0].Fields()));
+        var pack = new ListPackBuilder();
+        var master = entries[0].Id;
+        var names = NamesOf(entries[0].Fields());
         pack.Add(entries.Count);
         pack.Add(0);
         pack.Add(names.Length);
@@ -75,7 +84,8 @@ internal static class StreamNode
         pack.Add(0);
         foreach (var entry in entries)
         {
-            var (fields, before) = (entry.Fields(), pack.Count);
+            var fields = entry.Fields();
+            var before = pack.Count;
             var hasSameNames = NamesOf(fields).SequenceEqual(names, BytesComparer.Instance);
             pack.Add(hasSameNames ? SameNames : 0);
             pack.Add(unchecked((long)(entry.Id.Milliseconds - master.Milliseconds)));

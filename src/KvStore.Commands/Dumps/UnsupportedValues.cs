@@ -15,8 +15,10 @@ internal static class UnsupportedValues
     /// <summary>A module writes tagged numbers and strings, so that they can be skipped without it.</summary>
     public static void SkipModuleData(PayloadReader reader)
     {
-        while (reader.Length() is not 0 and var tag)
+        while (true)
         {
+            var tag = reader.Length();
+            if (tag == 0) break;
             if (tag is 1 or 2) reader.Unsigned();
             else if (tag == 5) reader.Text();
             else reader.Take(tag switch { 3 => sizeof(float), 4 => sizeof(double), _ => throw PayloadReader.Damaged() });

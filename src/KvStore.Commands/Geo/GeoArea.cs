@@ -17,17 +17,23 @@ internal readonly record struct GeoArea(GeoPoint Center, double HalfWidth, doubl
         [(0, 0), (0, 1), (0, -1), (1, 0), (-1, 0), (1, 1), (-1, 1), (1, -1), (-1, -1)];
 
     /// <summary>Parses <c>radius unit</c>.</summary>
-    public static GeoArea ParseCircle(Arguments arguments, int index) =>
-        arguments.Fraction(index, "need numeric radius") is >= 0 and var radius
+    public static GeoArea ParseCircle(Arguments arguments, int index)
+    {
+        var radius = arguments.Fraction(index, "need numeric radius");
+        return radius >= 0
             ? new GeoArea(default, radius, radius, ParseUnit(arguments, index + 1), IsBox: false)
             : throw new RefusedException("radius cannot be negative");
+    }
 
     /// <summary>Parses <c>width height unit</c>.</summary>
-    public static GeoArea ParseBox(Arguments arguments, int index) =>
-        (arguments.Fraction(index, "need numeric width"), arguments.Fraction(index + 1, "need numeric height"))
-            is ( >= 0 and var width, >= 0 and var height)
-            ? new GeoArea(default, width / 2, height / 2, ParseUnit(arguments, index + 2), IsBox: true)
-            : throw new RefusedException("height or width cannot be negative");
+    public static GeoArea ParseBox(Arguments arguments, int index)
+    {
+        var width = arguments.Fraction(index, "need numeric width");
+        var height = arguments.Fraction(index + 1, "need numeric height");
+        var isValid = width >= 0 && height >= 0;
+        if (!isValid) throw new RefusedException("height or width cannot be negative");
+        return new GeoArea(default, width / 2, height / 2, ParseUnit(arguments, index + 2), IsBox: true);
+    }
 
     /// <summary>Returns the length of a unit in meters.</summary>
     public static double ParseUnit(Arguments arguments, int index) => arguments.Option(index) switch

@@ -29,7 +29,8 @@ internal readonly record struct GeoCell(uint Column, uint Row, int Depth)
         // Out-of-range numbers convert as in C on x86-64.
         var hash = score < 0 ? (ulong)(long)score : score < ulong.MaxValue ? (ulong)score : 0;
         var cell = new GeoCell(Gather(hash >> 1), Gather(hash), MaxDepth);
-        var (low, high) = (cell.SouthWest, cell.NorthEast);
+        var low = cell.SouthWest;
+        var high = cell.NorthEast;
         return new GeoPoint(
             Math.Min((low.Longitude + high.Longitude) / 2, MaxLongitude),
             Math.Min((low.Latitude + high.Latitude) / 2, MaxLatitude));
@@ -40,7 +41,8 @@ internal readonly record struct GeoCell(uint Column, uint Row, int Depth)
     /// </summary>
     public static byte[] TextOf(GeoPoint point)
     {
-        var (hash, text) = (Of(point, maxLatitude: 90).Hash, "00000000000"u8.ToArray());
+        var hash = Of(point, maxLatitude: 90).Hash;
+        var text = "00000000000"u8.ToArray();
         for (var i = 0; i < 10; i++) text[i] = "0123456789bcdefghjkmnpqrstuvwxyz"u8[(int)(hash >> (47 - 5 * i) & 31)];
         return text;
     }

@@ -13,7 +13,8 @@ internal readonly record struct GeoPoint(double Longitude, double Latitude)
     /// <summary>Parses a longitude and the latitude that follows it.</summary>
     public static GeoPoint Parse(Arguments arguments, int index)
     {
-        var (longitude, latitude) = (arguments.Fraction(index), arguments.Fraction(index + 1));
+        var longitude = arguments.Fraction(index);
+        var latitude = arguments.Fraction(index + 1);
         return Math.Abs(longitude) <= MaxLongitude && Math.Abs(latitude) <= MaxLatitude
             ? new GeoPoint(longitude, latitude)
             : throw new RefusedException($"invalid longitude,latitude pair {Shown(longitude)},{Shown(latitude)}");
@@ -25,7 +26,8 @@ internal readonly record struct GeoPoint(double Longitude, double Latitude)
     /// <summary>The great-circle distance, by the haversine formula.</summary>
     public double MetersTo(GeoPoint other)
     {
-        var (from, to) = (Latitude * RadiansPerDegree, other.Latitude * RadiansPerDegree);
+        var from = Latitude * RadiansPerDegree;
+        var to = other.Latitude * RadiansPerDegree;
         var across = Math.Sin((other.Longitude * RadiansPerDegree - Longitude * RadiansPerDegree) / 2);
         if (across == 0) return EarthRadiusMeters * Math.Abs(to - from);
         var along = Math.Sin((to - from) / 2);

@@ -44,14 +44,18 @@ internal sealed class GeoQuery
     /// <summary><c>key (longitude latitude | member) radius unit option...</c></summary>
     public static GeoQuery OfRadius(Arguments arguments, ObjectDraft set, bool byMember, bool mayStore)
     {
-        var (query, options) = (new GeoQuery(arguments, set), FirstRadiusOption(byMember));
+        var query = new GeoQuery(arguments, set);
+        var options = FirstRadiusOption(byMember);
         query._center = byMember ? query.PositionOf(1) : GeoPoint.Parse(arguments, 1);
         if (!byMember || set.Count > 0) query._shape = GeoArea.ParseCircle(arguments, options - 2);
         for (var i = options; i < arguments.Count; i++)
         {
             var keyword = arguments.Option(i);
             if (mayStore && keyword is "STORE" or "STOREDIST")
-                (query.Destination, query.StoresDistance) = (arguments[++i], keyword == "STOREDIST");
+            {
+                query.Destination = arguments[++i];
+                query.StoresDistance = keyword == "STOREDIST";
+            }
             else query.ReadOption(keyword, ref i);
         }
         query.CheckStore("STORE option in GEORADIUS");
@@ -95,16 +99,20 @@ internal sealed class GeoQuery
         switch (keyword, _arguments.Count - 1 - i)
         {
             case ("FROMMEMBER", >= 1) when _center is null || _isFromMember:
-                (_center, _isFromMember) = (PositionOf(++i), true);
+                _center = PositionOf(++i);
+                _isFromMember = true;
                 return true;
             case ("FROMLONLAT", >= 2) when !_isFromMember:
-                (_center, i) = (GeoPoint.Parse(_arguments, i + 1), i + 2);
+                _center = GeoPoint.Parse(_arguments, i + 1);
+                i += 2;
                 return true;
             case ("BYRADIUS", >= 2) when _shape is not { IsBox: true }:
-                (_shape, i) = (GeoArea.ParseCircle(_arguments, i + 1), i + 2);
+                _shape = GeoArea.ParseCircle(_arguments, i + 1);
+                i += 2;
                 return true;
             case ("BYBOX", >= 3) when _shape is not { IsBox: false }:
-                (_shape, i) = (GeoArea.ParseBox(_arguments, i + 1), i + 3);
+                _shape = GeoArea.ParseBox(_arguments, i + 1);
+                i += 3;
                 return true;
             default:
                 return false;

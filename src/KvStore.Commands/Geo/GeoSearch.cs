@@ -17,7 +17,8 @@ internal static class GeoSearch
 
     private static IEnumerable<Match> Find(ObjectDraft set, GeoQuery query)
     {
-        var (matches, count) = (Within(set, query.Area), query.Count ?? int.MaxValue);
+        var matches = Within(set, query.Area);
+        var count = query.Count ?? int.MaxValue;
         if (query.TakesAny) matches = matches.Take(count);
         if (query.IsDescending is null && (query.Count is null || query.TakesAny)) return matches;
         return matches.OrderBy(match => query.IsDescending == true ? -match.Meters : match.Meters).Take(count);

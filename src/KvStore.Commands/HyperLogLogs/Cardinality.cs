@@ -24,11 +24,13 @@ internal static class Cardinality
     private static double Sigma(double x)
     {
         if (x == 1) return double.PositiveInfinity;
-        var (sum, before) = (x, -1.0);
+        var sum = x;
+        var before = -1.0;
         for (var weight = 1.0; sum != before; weight *= 2)
         {
             x *= x;
-            (before, sum) = (sum, sum + x * weight);
+            before = sum;
+            sum += x * weight;
         }
         return sum;
     }
@@ -37,11 +39,13 @@ internal static class Cardinality
     private static double Tau(double x)
     {
         if (x is 0 or 1) return 0;
-        var (sum, before) = (1 - x, -1.0);
+        var sum = 1 - x;
+        var before = -1.0;
         for (var weight = 0.5; sum != before; weight /= 2)
         {
             x = Math.Sqrt(x);
-            (before, sum) = (sum, sum - (1 - x) * (1 - x) * weight);
+            before = sum;
+            sum = sum - (1 - x) * (1 - x) * weight;
         }
         return sum / 3;
     }

@@ -43,7 +43,8 @@ internal sealed class HyperLogLog
         if (bytes.Length < HeaderBytes || !bytes.StartsWith("HYLL"u8) || bytes[EncodingAt] > Sparse
             || (bytes[EncodingAt] == Dense && bytes.Length != HeaderBytes + DenseRegisters.Bytes))
             throw new RefusedException(NotOne);
-        (_header, _work) = (bytes[..HeaderBytes].ToArray(), work);
+        _header = bytes[..HeaderBytes].ToArray();
+        _work = work;
         if (bytes[EncodingAt] == Dense) _dense = bytes[HeaderBytes..].ToArray();
         else _sparse = SparseRegisters.Read(bytes[HeaderBytes..]) ?? throw new RefusedException(Damaged);
         work.Spend(WorkBudget.Search, bytes.Length);
@@ -83,7 +84,9 @@ internal sealed class HyperLogLog
         if (_sparse is null) return;
         var registers = new byte[Registers];
         MergeInto(registers);
-        (_sparse, _dense, _header[EncodingAt]) = (null, new byte[DenseRegisters.Bytes], Dense);
+        _sparse = null;
+        _dense = new byte[DenseRegisters.Bytes];
+        _header[EncodingAt] = Dense;
         MergeFrom(registers);
     }
 

@@ -21,7 +21,8 @@ internal static class HyperLogLogCommands
 
     private static OnKey Add(Arguments arguments) => (current, at) =>
     {
-        var (sketch, isChanged) = (new HyperLogLog(current, at.Work ?? new WorkBudget()), !current.Exists);
+        var sketch = new HyperLogLog(current, at.Work ?? new WorkBudget());
+        var isChanged = !current.Exists;
         foreach (var element in arguments.From(1)) isChanged |= sketch.Add(element.Span);
         return new Decision(isChanged ? Change.Update(current, sketch.Encode()) : null, MemberReplies.Of(isChanged));
     };
@@ -44,7 +45,8 @@ internal static class HyperLogLogCommands
 
     private static (byte[] Registers, bool IsAnyDense) Union(Arguments arguments, KeyValues keys, CommandContext at)
     {
-        var (registers, isAnyDense) = (new byte[HyperLogLog.Registers], false);
+        var registers = new byte[HyperLogLog.Registers];
+        var isAnyDense = false;
         foreach (var key in arguments.All)
         {
             var sketch = new HyperLogLog(keys.Find(key, at.ExpiryTime), keys.Work);

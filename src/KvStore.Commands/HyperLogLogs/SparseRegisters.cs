@@ -27,7 +27,8 @@ internal sealed class SparseRegisters
     /// <summary>Copies encoded registers. Returns null if they are damaged.</summary>
     public static SparseRegisters? Read(ReadOnlySpan<byte> bytes)
     {
-        var (at, covered) = (0, 0);
+        var at = 0;
+        var covered = 0;
         while (covered < HyperLogLog.Registers && at < bytes.Length && at + SizeOf(bytes[at]) <= bytes.Length)
             covered += Next(bytes, ref at).Length;
         return covered == HyperLogLog.Registers && at == bytes.Length ? new SparseRegisters(bytes) : null;
@@ -52,11 +53,16 @@ internal sealed class SparseRegisters
     {
         if (value > MaxValue) return null;
         var bytes = Bytes;
-        var (previous, start, end, first) = (0, 0, 0, 0);
+        var previous = 0;
+        var start = 0;
+        var end = 0;
+        var first = 0;
         var run = Next(bytes, ref end);
         while (first + run.Length <= register)
         {
-            (previous, start, first) = (start, end, first + run.Length);
+            previous = start;
+            start = end;
+            first += run.Length;
             run = Next(bytes, ref end);
         }
         if (run.Value >= value) return false;
@@ -103,7 +109,11 @@ internal sealed class SparseRegisters
         if (length == 0) return 0;
         if (value > 0) bytes[0] = (byte)(0x80 | (value - 1) << 2 | (length - 1));
         else if (length <= MaxShortZeroRun) bytes[0] = (byte)(length - 1);
-        else (bytes[0], bytes[1]) = ((byte)(0x40 | (length - 1) >> 8), (byte)(length - 1));
+        else
+        {
+            bytes[0] = (byte)(0x40 | (length - 1) >> 8);
+            bytes[1] = (byte)(length - 1);
+        }
         return SizeOf(bytes[0]);
     }
 }

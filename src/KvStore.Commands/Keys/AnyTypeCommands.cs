@@ -49,7 +49,9 @@ internal static class AnyTypeCommands
 
     private static OnKey Restore(Arguments arguments)
     {
-        var (replaces, isAbsolute, forEviction) = (false, false, "");
+        var replaces = false;
+        var isAbsolute = false;
+        var forEviction = "";
         for (var i = 3; i < arguments.Count; i++)
         {
             var keyword = arguments.Option(i);
@@ -57,14 +59,20 @@ internal static class AnyTypeCommands
             else if (keyword == "ABSTTL") isAbsolute = true;
             else if (keyword is not ("IDLETIME" or "FREQ") || (forEviction != "" && forEviction != keyword))
                 throw RefusedException.Syntax();
-            else if (arguments.Integer(++i) is >= 0 and var number && (keyword == "IDLETIME" || number <= byte.MaxValue))
+            else
+            {
+                i++;
+                var number = arguments.Integer(i);
+                if (keyword == "IDLETIME" && number < 0) throw new RefusedException(RestoreErrors.IdleTime);
+                if (keyword == "FREQ" && number is < 0 or > byte.MaxValue) throw new RefusedException(RestoreErrors.Frequency);
                 forEviction = keyword;
-            else throw new RefusedException(keyword == "FREQ" ? RestoreErrors.Frequency : RestoreErrors.IdleTime);
+            }
         }
         return (current, at) =>
         {
             if (current.Exists && !replaces) return Decision.Only(RestoreErrors.KeyExists);
-            var time = arguments.Integer(1) is >= 0 and var given
+            var given = arguments.Integer(1);
+            var time = given >= 0
                 ? given
                 : throw new RefusedException(RestoreErrors.Ttl);
             if (!isAbsolute && time > long.MaxValue - at.Now) return Decision.Only(RestoreErrors.ExpireTime);

@@ -40,8 +40,9 @@ internal static class EventClassNames
         classes = EventClasses.None;
         foreach (var letter in text)
         {
+            var bit = Letters.IndexOf(letter, StringComparison.Ordinal);
             if (letter == 'A') classes |= EventClasses.All | EventClasses.Arrays;
-            else if (Letters.IndexOf(letter, StringComparison.Ordinal) is >= 0 and var bit) classes |= (EventClasses)(1 << bit);
+            else if (bit >= 0) classes |= (EventClasses)(1 << bit);
             else
                 return letter == 'm' ? "Key-miss events (m) are not offered, because reads do not pass a leader."
                     : letter is 'S' or 'T' or 'I' or 'V' ? "Events of single fields (S, T, I, V) are not offered. Use K or E."

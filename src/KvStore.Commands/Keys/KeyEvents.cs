@@ -20,7 +20,11 @@ internal sealed class KeyEvents
     private readonly Invocation _command;
     private readonly CommandContext _at;
 
-    private KeyEvents(Invocation command, CommandContext at) => (_command, _at) = (command, at);
+    private KeyEvents(Invocation command, CommandContext at)
+    {
+        _command = command;
+        _at = at;
+    }
 
     /// <summary>The options of INCREX or MSETEX, with their numbers.</summary>
     private HashSet<string> Options => field ??=
@@ -66,7 +70,8 @@ internal sealed class KeyEvents
 
     private void OnKey(in KeyTransition key, Reply reply)
     {
-        var (before, after) = (key.Before, key.After);
+        var before = key.Before;
+        var after = key.After;
         if (after.Exists && (!before.Exists || _command.Name is "COPY" or "RESTORE")) Add(NewKeys, "new", key);
         var name = after.Exists ? NameOfWrite(key, reply) : before.Exists ? NameOfRemoval(key, reply) : null;
         if (name == "set" || (name is not (null or "restore") && name.EndsWith("store", StringComparison.Ordinal)))
@@ -187,7 +192,8 @@ internal sealed class KeyEvents
     /// <summary>Delivering, claiming and acknowledging entries has no event, but may create a consumer.</summary>
     private void OnStream(in KeyTransition key)
     {
-        var (before, after) = (Open(key.Before), Open(key.After));
+        var before = Open(key.Before);
+        var after = Open(key.After);
         // A repeated idempotent addition only counts the duplicate.
         if (_command.Name == "XADD" && after.Header.LastId == before.Header.LastId) return;
         if (_command.Name is "XDELEX" or "XACKDEL" && after.Length < before.Length) Add(EventClasses.Streams, "xdel", key);

@@ -62,8 +62,8 @@ internal sealed record Sort(ReadOnlyMemory<byte> Key)
 
     private Reply Run(ObjectDrafts drafts)
     {
-        var source = drafts.Open(
-            Key, drafts.Find(Key).Type is (ObjectType.Set or ObjectType.SortedSet) and var type ? type : ObjectType.List);
+        var type = drafts.Find(Key).Type;
+        var source = drafts.Open(Key, type is ObjectType.Set or ObjectType.SortedSet ? type : ObjectType.List);
         var ranks = new RankRange(0, source.Count, source.Type == ObjectType.SortedSet)
             .Limit(Limit.Offset, Limit.Count, IsDescending);
         var elements = KeepsOrder
@@ -104,8 +104,11 @@ internal sealed record Sort(ReadOnlyMemory<byte> Key)
             : Score.Write(0);
     }
 
-    private static int ByWeight(Member a, Member b) =>
-        a.Value.Span.SequenceCompareTo(b.Value.Span) is not 0 and var order ? order : MemberBuffer.ByName(a, b);
+    private static int ByWeight(Member a, Member b)
+    {
+        var order = a.Value.Span.SequenceCompareTo(b.Value.Span);
+        return order != 0 ? order : MemberBuffer.ByName(a, b);
+    }
 
     private static byte[] ScoreOf(ReadOnlySpan<byte> element) =>
         DoubleText.ReadLoosely(element, out var isInRange) is { } score && isInRange

@@ -18,7 +18,8 @@ internal sealed record SortPattern(string Option, ReadOnlyMemory<byte> Text)
         ReadOnlyMemory<byte> element, ReadOnlyMemory<byte> sorted, ReadOnlyMemory<byte>? target, ObjectDrafts drafts)
     {
         if (Text.Span is [(byte)'#']) return element;
-        if (Text.Span.IndexOf((byte)'*') is not (>= 0 and var star)) return default;
+        var star = Text.Span.IndexOf((byte)'*');
+        if (star < 0) return default;
         var rest = Text[(star + 1)..];
         var arrow = rest.Span.IndexOf("->"u8);
         var field = arrow >= 0 ? rest[(arrow + 2)..] : default;

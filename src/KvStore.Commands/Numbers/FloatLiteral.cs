@@ -65,7 +65,8 @@ internal readonly ref struct FloatLiteral
 
     private static ReadOnlySpan<byte> TakeAll(scoped ref ReadOnlySpan<byte> text, SearchValues<byte> of)
     {
-        var taken = text.IndexOfAnyExcept(of) is >= 0 and var end ? text[..end] : text;
+        var end = text.IndexOfAnyExcept(of);
+        var taken = end >= 0 ? text[..end] : text;
         text = text[taken.Length..];
         return taken;
     }

@@ -27,8 +27,10 @@ internal static class Grisu
         var (mantissa, exponent) = bits < hidden ? (bits, 1 - Bias) : (bits % hidden + hidden, (int)(bits / hidden) - Bias);
         // The number, and the midpoints between it and its neighbors, as 64-bit mantissas with one exponent.
         var shift = BitOperations.LeadingZeroCount(mantissa);
-        var (exact, half) = (mantissa << shift, 1UL << (shift - 1));
-        var (lower, upper) = (exact - (mantissa == hidden ? half / 2 : half), exact + half);
+        var exact = mantissa << shift;
+        var half = 1UL << (shift - 1);
+        var lower = exact - (mantissa == hidden ? half / 2 : half);
+        var upper = exact + half;
         exponent += 64 - shift;
 
         var index = ((int)(-(exponent - 64 + PowerCount) * Log10Of2) - FirstPower) / PowerStep;
@@ -44,18 +46,24 @@ internal static class Grisu
     /// <summary>Finds the shortest decimal between two fixed-point numbers that have the given number of fraction bits.</summary>
     private static (ulong Digits, int Exponent) Shorten(ulong exact, ulong lower, ulong upper, int point)
     {
-        var (width, above) = (upper - lower, upper - exact);
-        for (var (unit, exponent) = (1_000_000_000UL, 9); exponent >= 0; unit /= 10, exponent--)
+        var width = upper - lower;
+        var above = upper - exact;
+        var unit = 1_000_000_000UL;
+        for (var exponent = 9; exponent >= 0; unit /= 10, exponent--)
         {
-            var digits = (upper >> point) / unit;
-            var rest = upper - (digits * unit << point);
-            if (rest <= width) return (Approach(digits, rest, unit << point), exponent);
+            var leading = (upper >> point) / unit;
+            var remainder = upper - (leading * unit << point);
+            if (remainder <= width) return (Approach(leading, remainder, unit << point), exponent);
         }
         var one = 1UL << point;
-        for (var (digits, rest, exponent) = (upper >> point, upper % one, -1); ; exponent--)
+        var digits = upper >> point;
+        var rest = upper % one;
+        for (var exponent = -1; ; exponent--)
         {
-            (width, above) = (width * 10, above * 10);
-            (digits, rest) = (digits * 10 + (rest * 10 >> point), rest * 10 % one);
+            width *= 10;
+            above *= 10;
+            digits = digits * 10 + (rest * 10 >> point);
+            rest = rest * 10 % one;
             if (rest < width) return (Approach(digits, rest, one), exponent);
         }
 
@@ -63,7 +71,10 @@ internal static class Grisu
         ulong Approach(ulong digits, ulong rest, ulong unit)
         {
             while (rest < above && width - rest >= unit && (rest + unit < above || above - rest > rest + unit - above))
-                (digits, rest) = (digits - 1, rest + unit);
+            {
+                digits--;
+                rest += unit;
+            }
             return digits;
         }
     }

@@ -95,7 +95,8 @@ internal sealed class BlockingPop
 
     private static OnKeys Parse(Arguments arguments)
     {
-        var (name, all) = (arguments.Name, arguments.All);
+        var name = arguments.Name;
+        var all = arguments.All;
         var plain = HasCount(name) ? new Invocation(name[1..], [.. all.Skip(1)])
             : IsMove(name) ? new Invocation(name[1..], [.. all.SkipLast(1)])
             : new Invocation(

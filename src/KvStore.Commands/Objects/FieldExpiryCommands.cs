@@ -49,7 +49,8 @@ internal static class FieldExpiryCommands
     private static CommandTableEntry Setter(string name, string summary, int unit, bool isRelative) =>
         Hashes.OnObject(name, -6, Stores | Fast | NeedsMajority, $"{summary} [NX | XX | GT | LT]", arguments => hash =>
         {
-            var (given, start) = (arguments.Integer(1), isRelative ? hash.At.Now : 0);
+            var given = arguments.Integer(1);
+            var start = isRelative ? hash.At.Now : 0;
             if (given < 0) throw new RefusedException("invalid expire time, must be >= 0");
             if (given > (Member.MaxExpiry - start) / unit) return CommandErrors.ExpireTime(name);
             var (condition, fields) = Options(arguments);
@@ -120,7 +121,9 @@ internal static class FieldExpiryCommands
     /// <summary>Parses the condition and <c>FIELDS count field...</c>, which follow the time in any order.</summary>
     private static (ExpireCondition Condition, IEnumerable<ReadOnlyMemory<byte>> Fields) Options(Arguments arguments)
     {
-        var (conditions, first, count) = (new HashSet<string>(), 0, 0);
+        var conditions = new HashSet<string>();
+        var first = 0;
+        var count = 0;
         for (var i = 2; i < arguments.Count; i++)
         {
             var keyword = arguments.Option(i);
@@ -130,7 +133,8 @@ internal static class FieldExpiryCommands
             else if (count > 0) throw new RefusedException("FIELDS keyword specified multiple times");
             else
             {
-                (first, count) = (i + 2, CountAt(arguments, i + 1));
+                first = i + 2;
+                count = CountAt(arguments, i + 1);
                 i += 1 + count;
             }
         }

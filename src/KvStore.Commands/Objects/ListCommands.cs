@@ -81,7 +81,8 @@ internal static class ListCommands
 
     private static OnObject Range(Arguments arguments)
     {
-        var (first, last) = (arguments.Integer(1), arguments.Integer(2));
+        var first = arguments.Integer(1);
+        var last = arguments.Integer(2);
         return list =>
         {
             var ranks = RankRange.OfIndexes(first, last, list.Count);
@@ -91,7 +92,8 @@ internal static class ListCommands
 
     private static OnObject Trim(Arguments arguments)
     {
-        var (first, last) = (arguments.Integer(1), arguments.Integer(2));
+        var first = arguments.Integer(1);
+        var last = arguments.Integer(2);
         return list =>
         {
             list.KeepOnly(RankRange.OfIndexes(first, last, list.Count));
@@ -126,10 +128,8 @@ internal static class ListCommands
         {
             wanted = arguments.Option(i) switch
             {
-                "RANK" => wanted with
-                {
-                    Rank = arguments.Signed(i + 1) is not 0 and var rank ? rank : throw new RefusedException(NoRank),
-                },
+                "RANK" when arguments.Signed(i + 1) == 0 => throw new RefusedException(NoRank),
+                "RANK" => wanted with { Rank = arguments.Signed(i + 1) },
                 "COUNT" => wanted with { Count = arguments.AtLeast(i + 1, 0, "COUNT can't be negative") },
                 "MAXLEN" => wanted with { Among = arguments.AtLeast(i + 1, 0, "MAXLEN can't be negative") },
                 _ => throw RefusedException.Syntax(),
@@ -145,7 +145,9 @@ internal static class ListCommands
     private static IEnumerable<(long Index, ReadOnlyMemory<byte> Name)> Search(
         ObjectDraft list, ReadOnlyMemory<byte> element, Wanted wanted)
     {
-        var (length, seen, found) = (list.Count, 0L, 1 - Math.Abs(wanted.Rank));
+        var length = list.Count;
+        var seen = 0L;
+        var found = 1 - Math.Abs(wanted.Rank);
         foreach (var member in list.All(backwards: wanted.Rank < 0))
         {
             if (member.Value.Span.SequenceEqual(element.Span) && ++found > 0)
@@ -160,7 +162,8 @@ internal static class ListCommands
     private static OnObjects Move(Arguments arguments, bool fromEnd, bool toEnd) => drafts =>
     {
         if (drafts.Open(arguments[0], ObjectType.List) is not { Count: > 0 } from) return Reply.None;
-        var (to, element) = (drafts.Open(arguments[1], ObjectType.List), PopOne(from, fromEnd));
+        var to = drafts.Open(arguments[1], ObjectType.List);
+        var element = PopOne(from, fromEnd);
         to.Insert(toEnd ? to.Count : 0, element.Value);
         if (to == from) to.MarkRotated();
         return element;

@@ -24,7 +24,8 @@ internal static class MemberBuffer
 
     public static List<Member> Sorted(IEnumerable<Member> members, Comparison<Member> order, WorkBudget work)
     {
-        var (all, bytes) = (new List<Member>(), 0L);
+        var all = new List<Member>();
+        var bytes = 0L;
         foreach (var member in members)
         {
             bytes += SizeOf(member);
@@ -59,7 +60,11 @@ internal static class MemberBuffer
 
     public static int ByName(Member a, Member b) => a.Name.Span.SequenceCompareTo(b.Name.Span);
 
-    public static int ByScore(Member a, Member b) => a.Score.CompareTo(b.Score) is not 0 and var order ? order : ByName(a, b);
+    public static int ByScore(Member a, Member b)
+    {
+        var order = a.Score.CompareTo(b.Score);
+        return order != 0 ? order : ByName(a, b);
+    }
 
     private static long SizeOf(Member member) => Cell.Overhead + member.Name.Length + member.Value.Length;
 }

@@ -22,7 +22,12 @@ internal sealed class MemberCursors
         var cursor = Math.Max(1, BinaryPrimitives.ReadInt64BigEndian(SHA256.HashData(name)) >>> 11);
         lock (_lock)
         {
-            if (_bytes > MaxBytes) (_older, _newer, _bytes) = (_newer, [], 0);
+            if (_bytes > MaxBytes)
+            {
+                _older = _newer;
+                _newer = [];
+                _bytes = 0;
+            }
             if (_newer.TryAdd(cursor, name.ToArray())) _bytes += EntryBytes + name.Length;
         }
         return cursor;

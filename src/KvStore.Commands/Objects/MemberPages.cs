@@ -148,7 +148,10 @@ internal static class MemberPages
     private static (List<Member> Members, long End) Page(
         ObjectDraft draft, long start, long count, PageOrder order = PageOrder.Stored)
     {
-        var (page, end, bytes, backwards) = (new List<Member>(), start, 0L, order == PageOrder.Highest);
+        var page = new List<Member>();
+        var end = start;
+        var bytes = 0L;
+        var backwards = order == PageOrder.Highest;
         var rest = new RankRange(0, draft.Ranks, IsByScore: order != PageOrder.Stored).Limit(start, -1, backwards);
         foreach (var member in count == 0 ? [] : draft.Walk(rest, backwards))
         {

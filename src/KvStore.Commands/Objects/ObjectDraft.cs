@@ -34,7 +34,9 @@ internal sealed class ObjectDraft
     {
         if (current.Exists && current.Type != type) throw new RefusedException(CommandErrors.WrongType);
         _found = _members = current.Exists ? current.Members! : Members.Empty(type);
-        (_expiresAt, At, Work) = (current.ExpiresAt, at, at.Work ?? new WorkBudget());
+        _expiresAt = current.ExpiresAt;
+        At = at;
+        Work = at.Work ?? new WorkBudget();
         _isPermanent = current.IsPermanent;
     }
 
@@ -80,7 +82,8 @@ internal sealed class ObjectDraft
     /// <summary>Enumerates the members by name, or a list by index.</summary>
     public IEnumerable<Member> All(bool backwards = false)
     {
-        var (all, count) = (Walk(new RankRange(0, Ranks), backwards), Count);
+        var all = Walk(new RankRange(0, Ranks), backwards);
+        var count = Count;
         return count == Ranks ? all : all.Where(IsVisible).Take((int)Math.Min(count, int.MaxValue));
     }
 
@@ -173,13 +176,15 @@ internal sealed class ObjectDraft
     {
         Work.OnMemberWritten(bytes);
         var before = Count;
-        (_members, _writes) = (members, _writes + 1);
+        _members = members;
+        _writes++;
         return Count != before;
     }
 
     private Members WithoutSomeExpired()
     {
-        var (members, expired) = (_members, Ranks - Count);
+        var members = _members;
+        var expired = Ranks - Count;
         if (expired == 0) return members;
 
         // The majority may have postponed or removed these expiries.

@@ -23,7 +23,11 @@ internal delegate IEnumerable<(ReadOnlyMemory<byte> Name, double Score)> Combina
 internal static class SetAlgebra
 {
     private static readonly Comparer<(Member Member, int Source)> ByNameAndSource = Comparer<(Member Member, int Source)>.Create(
-        static (a, b) => MemberBuffer.ByName(a.Member, b.Member) is not 0 and var order ? order : a.Source - b.Source);
+        static (a, b) =>
+        {
+            var order = MemberBuffer.ByName(a.Member, b.Member);
+            return order != 0 ? order : a.Source - b.Source;
+        });
 
     public static IEnumerable<(ReadOnlyMemory<byte> Name, double Score)> Intersection(
         WeightedSet[] sources, Func<double, double, double> aggregate)
@@ -32,7 +36,8 @@ internal static class SetAlgebra
         var smallest = sources[0].Set;
         foreach (var member in smallest.All())
         {
-            var (score, next) = (OrZero(sources[0].ScoreOf(member)), 1);
+            var score = OrZero(sources[0].ScoreOf(member));
+            var next = 1;
             for (; next < sources.Length && LookUp(member, smallest, sources[next].Set) is { } same; next++)
                 score = OrZero(aggregate(score, sources[next].ScoreOf(same)));
             if (next == sources.Length) yield return (member.Name, score);

@@ -80,7 +80,8 @@ internal static class SetCommands
 
     private static OnObjects CountCommon(Arguments arguments)
     {
-        var (keys, limit) = (arguments.AtLeast(0, 1, SharedCommands.NoKeys), 0L);
+        var keys = arguments.AtLeast(0, 1, SharedCommands.NoKeys);
+        var limit = 0L;
         if (keys >= arguments.Count) throw new RefusedException("Number of keys can't be greater than number of args");
         for (var i = (int)keys + 1; i < arguments.Count; i += 2)
             limit = arguments.Option(i) == "LIMIT"

@@ -51,10 +51,14 @@ internal static class SharedCommands
         const int bytesPerDraw = 56;
         if (!draft.Work.Hold(bytesPerDraw * count)) throw new RefusedException(WorkBudget.OverBudget);
         // LINQ's sorting would need several times this memory, and leave it in the shared pool.
-        var (drawn, places, indexes, length) = (new long[count], new int[count], new int[count], 0);
+        var drawn = new long[count];
+        var places = new int[count];
+        var indexes = new int[count];
+        var length = 0;
         foreach (var rank in ranks)
         {
-            (drawn[length], places[length]) = (rank, length);
+            drawn[length] = rank;
+            places[length] = length;
             length++;
         }
         Array.Sort(drawn, places, 0, length);

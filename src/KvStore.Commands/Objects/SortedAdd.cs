@@ -19,9 +19,14 @@ internal static class SortedAdd
 
     public static OnObject Parse(Arguments arguments, bool adds)
     {
-        var (options, first) = (adds ? Options.Adds : Options.None, 1);
-        for (; first < arguments.Count && OptionOf(arguments.Option(first)) is not Options.None and var option; first++)
+        var options = adds ? Options.Adds : Options.None;
+        var first = 1;
+        for (; first < arguments.Count; first++)
+        {
+            var option = OptionOf(arguments.Option(first));
+            if (option == Options.None) break;
             options |= option;
+        }
         if (first == arguments.Count || (arguments.Count - first) % 2 != 0) throw RefusedException.Syntax();
         if (options.HasFlag(Options.IfNew | Options.IfThere))
             throw new RefusedException("XX and NX options at the same time are not compatible");
@@ -42,7 +47,10 @@ internal static class SortedAdd
 
     private static Reply Run(ObjectDraft set, Options options, (double Score, ReadOnlyMemory<byte> Name)[] given)
     {
-        var (count, changed, last, same) = (set.Count, 0, default(double?), new List<ReadOnlyMemory<byte>>());
+        var count = set.Count;
+        var changed = 0;
+        var last = default(double?);
+        var same = new List<ReadOnlyMemory<byte>>();
         foreach (var (number, name) in given)
         {
             var before = set.Find(name)?.Score;

@@ -38,7 +38,10 @@ internal sealed record SortedCombination(Combination Combine, bool Weighs = fals
 
     private Found Find(WeightedSet[] sources, Arguments arguments, int firstOption, string? option)
     {
-        var (aggregate, withScores, limit, mode) = (AggregateOf("SUM"), false, 0L, "SUM");
+        var aggregate = AggregateOf("SUM");
+        var withScores = false;
+        var limit = 0L;
+        var mode = "SUM";
         for (var i = firstOption; i < arguments.Count; i++)
         {
             var keyword = arguments.Option(i);

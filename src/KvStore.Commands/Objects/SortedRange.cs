@@ -57,18 +57,25 @@ internal static class SortedRange
     private static (Func<ObjectDraft, RankRange> Find, bool Backwards, bool WithScores) Parse(
         Arguments arguments, bool stores, By? by, bool? backwards)
     {
-        var (first, withScores, offset, count) = (stores ? 2 : 1, false, 0L, -1L);
+        var first = stores ? 2 : 1;
+        var withScores = false;
+        var offset = 0L;
+        var count = -1L;
         for (var i = first + 2; i < arguments.Count; i++)
         {
             var keyword = arguments.Option(i);
             if (keyword == "WITHSCORES" && !stores) withScores = true;
             else if (keyword == "LIMIT" && i + 2 < arguments.Count)
-                (offset, count) = (arguments.Integer(++i), arguments.Integer(++i));
+            {
+                offset = arguments.Integer(++i);
+                count = arguments.Integer(++i);
+            }
             else if (keyword == "REV" && backwards is null) backwards = true;
             else if (keyword is "BYSCORE" or "BYLEX" && by is null) by = keyword == "BYLEX" ? By.Name : By.Score;
             else throw RefusedException.Syntax();
         }
-        var (order, isReversed) = (by ?? By.Rank, backwards ?? false);
+        var order = by ?? By.Rank;
+        var isReversed = backwards ?? false;
         if (count != -1 && order == By.Rank)
             throw new RefusedException("syntax error, LIMIT is only supported in combination with either BYSCORE or BYLEX");
         if (withScores && order == By.Name)
@@ -81,7 +88,8 @@ internal static class SortedRange
     {
         if (by == By.Rank)
         {
-            var (from, to) = (arguments.Integer(first), arguments.Integer(first + 1));
+            var from = arguments.Integer(first);
+            var to = arguments.Integer(first + 1);
             return set => (backwards ? RankRange.OfIndexes(~to, ~from, set.Count) : RankRange.OfIndexes(from, to, set.Count)) with
             {
                 IsByScore = true,

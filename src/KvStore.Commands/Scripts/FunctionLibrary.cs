@@ -19,7 +19,8 @@ internal sealed record FunctionLibrary(string Name, ReadOnlyMemory<byte> Source,
         IEnumerable<ReadOnlyMemory<byte>> sources, CommandContext at, out List<FunctionLibrary> libraries,
         [NotNullWhen(false)] out Reply.Error? wrong)
     {
-        (libraries, wrong) = ([], null);
+        libraries = [];
+        wrong = null;
         var noKeys = new KeyValues();
         foreach (var text in sources)
         {

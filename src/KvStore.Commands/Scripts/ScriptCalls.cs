@@ -58,7 +58,8 @@ internal sealed class ScriptCalls(
         if (CommandTable.Find(invocation.Name) is not { } definition) return WithoutKeys(invocation);
         if (!definition.Takes(words.Count)) return WrongNumber;
         if (!CommandTable.TryParse(invocation, out var command, out var wrong)) return wrong;
-        if (DenialOf(command, invocation) is not Denial.None and var denial) return Denied(denial, invocation.Name);
+        var denial = DenialOf(command, invocation);
+        if (denial != Denial.None) return Denied(denial, invocation.Name);
         if (onlyReads && !Reads(command)) return ReadOnly;
         if (definition.IsWrite && !command.IsRead) FirstWriteNeedsRoom ??= FullBucketRule.NeedsRoom(command, invocation);
         var before = new List<(ReadOnlyMemory<byte> Key, ReadOnlyMemory<byte> Value)>();
@@ -110,7 +111,8 @@ internal sealed class ScriptCalls(
     private Reply Publish(Invocation invocation, ref long steps)
     {
         if (invocation.Arguments is not [var name, var payload]) return WrongNumber;
-        if (DenialOf(invocation.Name, name) is not Denial.None and var denial) return Denied(denial, invocation.Name);
+        var denial = DenialOf(invocation.Name, name);
+        if (denial != Denial.None) return Denied(denial, invocation.Name);
         if (onlyReads) return ReadOnly;
         if (PublishErrors.Of(name.Length, payload.Length, at.MaxValueBytes) is { } refusal) return refusal;
         var channel = new Topic(invocation.Name == "SPUBLISH" ? TopicKind.ShardChannel : TopicKind.Channel, name);

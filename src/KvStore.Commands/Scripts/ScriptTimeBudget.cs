@@ -33,7 +33,11 @@ internal sealed class ScriptTimeBudget
     public void Begin(CommandContext at)
     {
         if (_clock is null && at.Clock is { } clock)
-            (_clock, _processorTime, _nextReading) = (clock, at.ProcessorTime ?? clock, clock() + Unmeasured);
+        {
+            _clock = clock;
+            _processorTime = at.ProcessorTime ?? clock;
+            _nextReading = clock() + Unmeasured;
+        }
     }
 
     public void ExtendForKey()

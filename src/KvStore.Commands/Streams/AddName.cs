@@ -34,7 +34,8 @@ internal sealed record AddName(ReadOnlyMemory<byte> Producer, ReadOnlyMemory<byt
     public AddName For(ReadOnlyMemory<byte>[] fields)
     {
         if (!Message.IsEmpty) return this;
-        var (sum, hash) = (UInt128.Zero, new byte[HashSize]);
+        var sum = UInt128.Zero;
+        var hash = new byte[HashSize];
         foreach (var encoded in fields.Chunk(2).Select(pair => StreamEntry.Of(StreamId.Zero, pair).Encoded))
             sum = unchecked(sum + BinaryPrimitives.ReadUInt128BigEndian(StableHash.Xxh128(encoded.Span)));
         BinaryPrimitives.WriteUInt128BigEndian(hash, sum);

@@ -97,7 +97,8 @@ internal static class CellNames
     /// <summary>Encodes a name so that it is a prefix of no other, and keeps its order.</summary>
     private static byte[] Terminated(ReadOnlySpan<byte> name)
     {
-        var (encoded, at) = (new byte[name.Length + name.Count((byte)0) + 2], 0);
+        var encoded = new byte[name.Length + name.Count((byte)0) + 2];
+        var at = 0;
         foreach (var one in name)
         {
             encoded[at++] = one;

@@ -17,8 +17,12 @@ internal sealed class ConsumerGroup
 
     private ConsumerGroup(StreamDraft stream, ReadOnlyMemory<byte> name, GroupPosition position)
     {
-        (Stream, Name, Position, _cells) = (stream, name, position, stream.Cells);
-        (_consumers, _pending) = (CellNames.Consumers(name.Span), CellNames.Pending(name.Span));
+        Stream = stream;
+        Name = name;
+        Position = position;
+        _cells = stream.Cells;
+        _consumers = CellNames.Consumers(name.Span);
+        _pending = CellNames.Pending(name.Span);
     }
 
     public StreamDraft Stream { get; }

@@ -52,7 +52,9 @@ internal static class EntryCommands
     /// <summary><c>key start end [COUNT count]</c>, with the end first if it reads backwards.</summary>
     public static OnObject Range(Arguments arguments, bool backwards)
     {
-        var (first, last, count) = (arguments.Start(backwards ? 2 : 1), arguments.End(backwards ? 1 : 2), long.MaxValue);
+        var first = arguments.Start(backwards ? 2 : 1);
+        var last = arguments.End(backwards ? 1 : 2);
+        var count = long.MaxValue;
         for (var i = 3; i < arguments.Count; i += 2)
             count = arguments.Option(i) == "COUNT" ? arguments.Integer(i + 1) : throw RefusedException.Syntax();
         return cells => count <= 0 && cells.Count > 0
@@ -63,12 +65,21 @@ internal static class EntryCommands
     /// <summary><c>key id [ENTRIESADDED count] [MAXDELETEDID id]</c></summary>
     public static OnObject SetId(Arguments arguments)
     {
-        var (id, added, deleted) = (arguments.Id(1), default(long?), StreamId.Zero);
+        var id = arguments.Id(1);
+        var added = default(long?);
+        var deleted = StreamId.Zero;
         for (var i = 2; i < arguments.Count; i += 2)
         {
             if (arguments.Either(i, "ENTRIESADDED", "MAXDELETEDID"))
-                added = arguments.Integer(i + 1) is >= 0 and var count ? count : throw Refused("entries_added must be positive");
-            else if ((deleted = arguments.Id(i + 1)) > id) throw Smaller("ID", "the provided max_deleted_entry_id");
+            {
+                added = arguments.Integer(i + 1);
+                if (added < 0) throw Refused("entries_added must be positive");
+            }
+            else
+            {
+                deleted = arguments.Id(i + 1);
+                if (deleted > id) throw Smaller("ID", "the provided max_deleted_entry_id");
+            }
         }
         return cells =>
         {

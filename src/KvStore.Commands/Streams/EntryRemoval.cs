@@ -53,7 +53,9 @@ internal sealed class EntryRemoval(StreamDraft stream, string? policy)
 
     private static (string? Policy, int First, int Count) OptionsOf(Arguments arguments, int from)
     {
-        var (chosen, first, count) = (default(string), 0, 0L);
+        var chosen = default(string);
+        var first = 0;
+        var count = 0L;
         for (var i = from; i < arguments.Count; i++)
         {
             var option = arguments.Option(i);
@@ -61,7 +63,8 @@ internal sealed class EntryRemoval(StreamDraft stream, string? policy)
             else if (option != "IDS") throw RefusedException.Syntax();
             else
             {
-                (first, count) = (i + 2, arguments.AtLeast(i + 1, 1, "Number of IDs must be a positive integer"));
+                first = i + 2;
+                count = arguments.AtLeast(i + 1, 1, "Number of IDs must be a positive integer");
                 if (count > arguments.Count - first)
                     throw new RefusedException("The `numids` parameter must match the number of arguments");
                 i += 1 + (int)count;

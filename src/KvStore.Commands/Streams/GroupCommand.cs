@@ -47,7 +47,8 @@ internal static class GroupCommand
 
     private static (bool Creates, long EntriesRead) OptionsOf(Arguments arguments, string subcommand)
     {
-        var (creates, entriesRead) = (false, GroupPosition.Unknown);
+        var creates = false;
+        var entriesRead = GroupPosition.Unknown;
         for (var i = 4; i < arguments.Count; i++)
         {
             var option = arguments.Option(i);

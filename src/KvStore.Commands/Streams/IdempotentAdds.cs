@@ -30,7 +30,8 @@ internal sealed class IdempotentAdds
     {
         if (cells.Count == 0) throw StreamReplies.NoSuchKey();
         if (arguments.Count == 1) throw new RefusedException("At least one parameter must be specified");
-        var (seconds, size) = (default(long?), default(long?));
+        var seconds = default(long?);
+        var size = default(long?);
         for (var i = 1; i < arguments.Count; i += 2)
         {
             if (i + 1 == arguments.Count) throw RefusedException.Syntax();
@@ -90,7 +91,8 @@ internal sealed class IdempotentAdds
     public (string, Reply)[] Describe()
     {
         if (!_cells.Has(IdempotenceState.CellName)) return [];
-        var (all, producers) = (_cells.Under([AddByProducerKind]), 0L);
+        var all = _cells.Under([AddByProducerKind]);
+        var producers = 0L;
         for (var rank = all.Start; rank < all.End;)
         {
             var prefix = _cells.MemberAt(rank).Name.Span[..(1 + AddName.HashSize)];
@@ -109,7 +111,8 @@ internal sealed class IdempotentAdds
     private static long SettingAt(Arguments arguments, int index, long? earlier, int most, string unit)
     {
         if (earlier is not null) throw new RefusedException($"{arguments.Option(index)} specified multiple times");
-        return arguments.Integer(index + 1) is >= 1 and var value && value <= most
+        var value = arguments.Integer(index + 1);
+        return value >= 1 && value <= most
             ? value
             : throw new RefusedException($"{arguments.Option(index)} must be between 1 and {most} {unit}");
     }

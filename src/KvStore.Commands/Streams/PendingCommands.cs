@@ -17,7 +17,9 @@ internal static class PendingCommands
         if (arguments.Count == 2) return cells => Summary(GroupOf(cells, arguments));
         if (arguments.Count is < 5 or > 8) throw RefusedException.Syntax();
         var (minIdle, at) = arguments.Option(2) == "IDLE" ? (arguments.Integer(3), 4) : (0, 2);
-        var (count, first, last) = (arguments.Integer(at + 2), arguments.Start(at), arguments.End(at + 1));
+        var count = arguments.Integer(at + 2);
+        var first = arguments.Start(at);
+        var last = arguments.End(at + 1);
         return cells =>
         {
             var group = GroupOf(cells, arguments);
@@ -53,7 +55,9 @@ internal static class PendingCommands
     {
         const string InvalidCount = "COUNT must be > 0";
         var minIdle = arguments.Integer(3, "Invalid min-idle-time argument for XAUTOCLAIM");
-        var (first, count, justId) = (arguments.Start(4), 100L, false);
+        var first = arguments.Start(4);
+        var count = 100L;
+        var justId = false;
         for (var i = 5; i < arguments.Count; i++)
         {
             if (arguments.Either(i, "JUSTID", "COUNT")) justId = true;
@@ -67,7 +71,9 @@ internal static class PendingCommands
     /// <summary><c>key group SILENT|FAIL|FATAL IDS count id... [RETRYCOUNT count] [FORCE]</c></summary>
     public static OnObject Release(Arguments arguments) => cells =>
     {
-        var (group, mode, released) = (GroupOf(cells, arguments), arguments.Option(2), 0);
+        var group = GroupOf(cells, arguments);
+        var mode = arguments.Option(2);
+        var released = 0;
         if (mode is not ("SILENT" or "FAIL" or "FATAL")) throw new RefusedException("mode must be SILENT, FAIL, or FATAL");
         var (ids, deliveries, isForced) = ReleaseOptionsOf(arguments);
         foreach (var id in ids)
@@ -84,7 +90,10 @@ internal static class PendingCommands
 
     private static (StreamId[] Ids, long? Deliveries, bool IsForced) ReleaseOptionsOf(Arguments arguments)
     {
-        var (first, count, deliveries, isForced) = (0, 0L, default(long?), false);
+        var first = 0;
+        var count = 0L;
+        var deliveries = default(long?);
+        var isForced = false;
         for (var i = 3; i < arguments.Count; i++)
         {
             var option = arguments.Option(i);
@@ -93,7 +102,8 @@ internal static class PendingCommands
                 throw new RefusedException($"Unrecognized XNACK option '{StreamArguments.Quote(arguments[i])}'");
             else if (option == "IDS")
             {
-                (first, count) = (i + 2, arguments.AtLeast(i + 1, 1, "numids must be a positive integer"));
+                first = i + 2;
+                count = arguments.AtLeast(i + 1, 1, "numids must be a positive integer");
                 if (count > int.MaxValue) throw new RefusedException("numids must be a positive integer");
                 if (count > arguments.Count - first) throw new RefusedException("number of IDs doesn't match numids");
                 i += 1 + (int)count;
@@ -107,7 +117,8 @@ internal static class PendingCommands
 
     private static Reply.List AutoClaim(ConsumerGroup group, StreamId first, long count, ClaimOptions claim)
     {
-        var (deleted, cursor) = (new List<StreamId>(), StreamId.Zero);
+        var deleted = new List<StreamId>();
+        var cursor = StreamId.Zero;
         var claimed = StreamReplies.List(Scan());
         if (claimed.Items.Count > 0) group.Touch(claim.Consumer, isActive: true);
         else group.MarkSeen(claim.Consumer);
@@ -115,7 +126,8 @@ internal static class PendingCommands
 
         IEnumerable<Reply> Scan()
         {
-            var (attempts, left) = (count * AttemptsPerClaim, count);
+            var attempts = count * AttemptsPerClaim;
+            var left = count;
             foreach (var id in group.Pending(first, StreamId.Highest).Select(entry => entry.Id).Distinct())
             {
                 if (attempts-- == 0 || left == 0)
@@ -157,7 +169,8 @@ internal static class PendingCommands
         var now = claim.DeliveredAt;
         for (var i = from; i < arguments.Count; i++)
         {
-            var (option, hasValue) = (arguments.Option(i), i + 1 < arguments.Count);
+            var option = arguments.Option(i);
+            var hasValue = i + 1 < arguments.Count;
             var invalid = $"Invalid {option} option argument for XCLAIM";
             claim = option switch
             {

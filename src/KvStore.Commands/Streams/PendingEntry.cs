@@ -39,7 +39,8 @@ internal readonly record struct PendingEntry(StreamId Id, ReadOnlyMemory<byte> C
     /// <summary>Returns the cells to remove. Release 0.3.0 also indexed the released entries that it imported.</summary>
     public Member[] BothCells(ReadOnlySpan<byte> group)
     {
-        var (id, value) = (Id.ToBytes(), new byte[2 * ClockCodec.MaxVarint]);
+        var id = Id.ToBytes();
+        var value = new byte[2 * ClockCodec.MaxVarint];
         var writer = new FieldWriter(value);
         writer.Signed(DeliveredAt);
         writer.Signed(Deliveries);

@@ -79,7 +79,8 @@ internal static class ReadCommands
             group.MarkSeen(consumer);
             return null;
         }
-        var (position, progress) = (group.Position, new GroupProgress(group.Stream));
+        var position = group.Position;
+        var progress = new GroupProgress(group.Stream);
         foreach (var (entry, earlier) in deliveries)
         {
             if (earlier is null) position = progress.After(position, entry);

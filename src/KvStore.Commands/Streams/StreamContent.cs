@@ -33,9 +33,13 @@ internal sealed record StreamContent(
     private static Group GroupOf(ConsumerGroup group, GroupProgress progress)
     {
         // One ID must stand for the positions in all ranges. If a merge left entries behind it, it moves back before them.
-        var (last, entriesRead) = (group.Position.LastId, progress.EntriesRead(group.Position) ?? GroupPosition.Unknown);
+        var last = group.Position.LastId;
+        var entriesRead = progress.EntriesRead(group.Position) ?? GroupPosition.Unknown;
         if (group.Stream.After(group.Position).Select(entry => entry.Id.Previous).FirstOrDefault() is { } before && before < last)
-            (last, entriesRead) = (before, GroupPosition.Unknown);
+        {
+            last = before;
+            entriesRead = GroupPosition.Unknown;
+        }
         // The encodings before Redis 8.8 need an owner for released entries.
         Consumer[] unnamed = group.ReleasedCount > 0 && group.FindConsumer(default) is null
             && group.Pending(StreamId.Zero, StreamId.Highest).Any(entry => entry.IsReleased)

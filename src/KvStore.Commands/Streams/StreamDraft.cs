@@ -99,7 +99,8 @@ internal sealed class StreamDraft(ObjectDraft cells)
     private RankRange AmongOldest(uint range, long count)
     {
         var run = cells.Under(CellNames.Entries(range));
-        var (from, to) = (run.Start, run.Start + Math.Min(run.Count, count));
+        var from = run.Start;
+        var to = run.Start + Math.Min(run.Count, count);
         while (from < to)
         {
             var middle = (from + to) / 2;
@@ -130,7 +131,8 @@ internal sealed class StreamDraft(ObjectDraft cells)
     {
         using var left = a.GetEnumerator();
         using var right = b.GetEnumerator();
-        var (hasLeft, hasRight) = (left.MoveNext(), right.MoveNext());
+        var hasLeft = left.MoveNext();
+        var hasRight = right.MoveNext();
         while (hasLeft || hasRight)
         {
             var isLeft = !hasRight || (hasLeft && (left.Current.Id < right.Current.Id) != backwards);

@@ -23,7 +23,8 @@ internal sealed record StreamHeader(StreamId LastId, StreamId MaxDeletedId, Immu
     public static StreamHeader Decode(ReadOnlyMemory<byte> bytes)
     {
         var reader = new FieldReader(bytes);
-        var (last, deleted) = (new StreamId(reader.Number(), reader.Number()), new StreamId(reader.Number(), reader.Number()));
+        var last = new StreamId(reader.Number(), reader.Number());
+        var deleted = new StreamId(reader.Number(), reader.Number());
         var added = New.Added;
         for (var left = reader.Items(); left > 0; left--)
             added = added.SetItem((uint)reader.Count(uint.MaxValue), reader.Count(long.MaxValue));

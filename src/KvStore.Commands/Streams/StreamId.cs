@@ -38,7 +38,8 @@ internal readonly record struct StreamId(ulong Milliseconds, ulong Sequence) : I
     {
         const NumberStyles Styles = NumberStyles.AllowLeadingWhite | NumberStyles.AllowLeadingSign;
         const int MaxLength = 127;
-        var (dash, sequence) = (text.IndexOf((byte)'-'), missingSequence);
+        var dash = text.IndexOf((byte)'-');
+        var sequence = missingSequence;
         return text.Length <= MaxLength
             && ulong.TryParse(dash < 0 ? text : text[..dash], Styles, CultureInfo.InvariantCulture, out var milliseconds)
             && (dash < 0 || ulong.TryParse(text[(dash + 1)..], Styles, CultureInfo.InvariantCulture, out sequence))

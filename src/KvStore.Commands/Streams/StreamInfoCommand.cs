@@ -35,7 +35,9 @@ internal static class StreamInfoCommand
     {
         if (arguments.Option(2) != "FULL" || (arguments.Count != 3 && (arguments.Count != 5 || arguments.Option(3) != "COUNT")))
             throw arguments.SubcommandSyntax();
-        return arguments.Count == 5 && arguments.Integer(4) is >= 0 and var count ? count : DefaultCount;
+        if (arguments.Count == 3) return DefaultCount;
+        var count = arguments.Integer(4);
+        return count >= 0 ? count : DefaultCount;
     }
 
     private static Reply.List Groups(StreamDraft stream)
@@ -80,8 +82,11 @@ internal static class StreamInfoCommand
     ]);
 
     /// <summary>Older clients reject the field, so only a group with released entries has it.</summary>
-    private static (string, Reply)[] Released(ConsumerGroup group) =>
-        group.ReleasedCount is > 0 and var count ? [("nacked-count", Of(count))] : [];
+    private static (string, Reply)[] Released(ConsumerGroup group)
+    {
+        var count = group.ReleasedCount;
+        return count > 0 ? [("nacked-count", Of(count))] : [];
+    }
 
     private static Reply Full(ConsumerGroup group, Consumer consumer, long count) => Map(
         ("name", new Reply.Bytes(consumer.Name)), ("seen-time", Of(consumer.SeenAt)), ("active-time", Of(consumer.ActiveAt)),

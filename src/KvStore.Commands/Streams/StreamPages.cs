@@ -15,7 +15,8 @@ internal static class StreamPages
         var entries = backwards ? stream.Between(StreamId.Zero, after.Previous ?? StreamId.Highest, backwards)
             : after.Next is { } first ? stream.Between(first, StreamId.Highest)
             : [];
-        var (page, bytes) = (new List<Member>(), 0L);
+        var page = new List<Member>();
+        var bytes = 0L;
         foreach (var entry in entries)
         {
             bytes += Cell.Overhead + CellNames.EntrySize + entry.Encoded.Length;

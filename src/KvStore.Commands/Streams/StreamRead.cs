@@ -42,12 +42,14 @@ internal sealed record StreamRead
     {
         try
         {
-            (read, wrong) = (Parse(new Arguments(invocation)), null);
+            read = Parse(new Arguments(invocation));
+            wrong = null;
             return true;
         }
         catch (RefusedException refused)
         {
-            (read, wrong) = (null, refused.Error);
+            read = null;
+            wrong = refused.Error;
             return false;
         }
     }
@@ -77,10 +79,12 @@ internal sealed record StreamRead
 
     internal static StreamRead Parse(Arguments arguments)
     {
-        var (read, isGroup) = (new StreamRead(new Invocation(arguments.Name, arguments.All)), arguments.Name == "XREADGROUP");
+        var read = new StreamRead(new Invocation(arguments.Name, arguments.All));
+        var isGroup = arguments.Name == "XREADGROUP";
         for (var i = 0; ; i++)
         {
-            var (option, left) = (arguments.Option(i), arguments.Count - i - 1);
+            var option = arguments.Option(i);
+            var left = arguments.Count - i - 1;
             if (option == "STREAMS" && left > 0) return read.WithStreams([.. arguments.From(i + 1)], isGroup);
             read = option switch
             {
@@ -96,10 +100,11 @@ internal sealed record StreamRead
         }
     }
 
-    private static long MinIdleOf(Arguments arguments, int index) =>
-        arguments.Integer(index, "min-idle-time is not an integer or out of range") is >= 0 and var time
-            ? time
-            : throw new RefusedException("min-idle-time must be a positive integer");
+    private static long MinIdleOf(Arguments arguments, int index)
+    {
+        var time = arguments.Integer(index, "min-idle-time is not an integer or out of range");
+        return time >= 0 ? time : throw new RefusedException("min-idle-time must be a positive integer");
+    }
 
     private static long TimeoutOf(Arguments arguments, int index) =>
         arguments.Integer(index, "timeout is not an integer or out of range") switch

@@ -65,17 +65,20 @@ internal sealed class StreamTrim
         return count;
     }
 
-    private static long NonNegative(Arguments arguments, int index, string option) =>
-        arguments.Integer(index) is >= 0 and var value
-            ? value
-            : throw new RefusedException($"The {option} argument must be >= 0.");
+    private static long NonNegative(Arguments arguments, int index, string option)
+    {
+        var value = arguments.Integer(index);
+        return value >= 0 ? value : throw new RefusedException($"The {option} argument must be >= 0.");
+    }
 
     /// <summary>As in Redis, <c>~</c> only limits the number here, and later entries go in place of those that stay.</summary>
     private long RemoveEach(StreamDraft stream, long excess)
     {
         var limit = _isApproximate ? _limit ?? DefaultEntries : 0;
         if (limit > 0 && limit < Math.Min(stream.Length, BlockEntries)) return 0;
-        var (removal, removed, bytes) = (new EntryRemoval(stream, _policy), 0L, 0L);
+        var removal = new EntryRemoval(stream, _policy);
+        var removed = 0L;
+        var bytes = 0L;
         foreach (var entry in stream.Between(StreamId.Zero, removal.Horizon))
         {
             if (entry.Id >= _minId || (_isApproximate && _limit is null && bytes >= DefaultBytes)) break;

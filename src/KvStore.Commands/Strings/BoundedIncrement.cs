@@ -20,7 +20,10 @@ internal sealed class BoundedIncrement
     public BoundedIncrement(Arguments arguments)
     {
         // The indexes of the numbers, or 0. The type of the bounds depends on an option that may follow them.
-        var (amount, lower, upper, time) = (0, 0, 0, 0);
+        var amount = 0;
+        var lower = 0;
+        var upper = 0;
+        var time = 0;
         for (var i = 1; i < arguments.Count; i++)
         {
             var option = arguments.Option(i);

@@ -11,10 +11,12 @@ internal static class CommonSubsequence
 
     public static OnObjects Parse(Arguments arguments) => drafts =>
     {
-        var (a, b) = (drafts.Find(arguments[0]), drafts.Find(arguments[1]));
+        var a = drafts.Find(arguments[0]);
+        var b = drafts.Find(arguments[1]);
         if (a.Type != ObjectType.Bytes || b.Type != ObjectType.Bytes)
             throw new RefusedException("The specified keys must contain string values");
-        var (options, shortest) = (new HashSet<string>(), 0L);
+        var options = new HashSet<string>();
+        var shortest = 0L;
         for (var i = 2; i < arguments.Count; i++)
         {
             var keyword = arguments.Option(i);
@@ -46,7 +48,8 @@ internal static class CommonSubsequence
                 $"the product of the two lengths is {pairs}, and the limit for LCS is {MaxPairs}; nothing was done. "
                 + "Use shorter strings.");
         work.Spend(pairs / PairsPerStep);
-        var (skipsA, matches) = (Compare(a, b), new List<Match>());
+        var skipsA = Compare(a, b);
+        var matches = new List<Match>();
         while (!a.IsEmpty && !b.IsEmpty)
         {
             var same = 0;
@@ -65,7 +68,8 @@ internal static class CommonSubsequence
     /// </summary>
     private static Func<int, int, bool> Compare(ReadOnlySpan<byte> a, ReadOnlySpan<byte> b)
     {
-        var (bits, lengths) = (new BitArray(a.Length * b.Length), new ushort[b.Length]);
+        var bits = new BitArray(a.Length * b.Length);
+        var lengths = new ushort[b.Length];
         for (var i = 0; i < a.Length; i++)
         {
             for (int j = 0, withoutBoth = 0, withoutB = 0; j < b.Length; j++)

@@ -47,9 +47,10 @@ internal static class StringCommands
         Values.OnKey("INCRBY", 3, Stores | Fast | NeedsMajority,
             "Increments by the given amount.", arguments => Add(arguments.Integer(1))),
         Values.OnKey("DECRBY", 3, Stores | Fast | NeedsMajority, "Decrements by the given amount.", arguments =>
-            Add(arguments.Integer(1) is > long.MinValue and var amount
-                ? -amount
-                : throw new RefusedException("decrement would overflow"))),
+        {
+            var amount = arguments.Integer(1);
+            return amount > long.MinValue ? Add(-amount) : throw new RefusedException("decrement would overflow");
+        }),
         Values.Define("MGET", -2, KeyPositions.All, Reads | Fast,
             $"Returns several values. Fails if they exceed {CommandLimits.MaxGathered / (1024 * 1024)} MiB in total.",
             GetEach) with { Tips = CommandTips.MultiShard },
@@ -74,7 +75,8 @@ internal static class StringCommands
     private static OnKey GetAndExpire(Arguments arguments)
     {
         var option = arguments.Option(1);
-        var (unit, number) = (Expiry.UnitOf(option), default(ReadOnlyMemory<byte>));
+        var unit = Expiry.UnitOf(option);
+        var number = default(ReadOnlyMemory<byte>);
         if (unit is null && option != "PERSIST") throw RefusedException.Syntax();
         for (var i = 1; i < arguments.Count; i++)
         {

@@ -24,7 +24,8 @@ internal static class SubstringCommands
 
     private static OnKey GetRange(Arguments arguments)
     {
-        var (first, last) = (arguments.Integer(1), arguments.Integer(2));
+        var first = arguments.Integer(1);
+        var last = arguments.Integer(2);
         return (current, _) =>
         {
             // Unlike in a list, an end before the start of the string is clamped to the first byte.
@@ -37,7 +38,8 @@ internal static class SubstringCommands
 
     private static OnKey SetRange(Arguments arguments)
     {
-        var (offset, part) = (arguments.Integer(1), arguments[2]);
+        var offset = arguments.Integer(1);
+        var part = arguments[2];
         if (offset < 0) throw new RefusedException("offset is out of range");
         return (current, at) =>
         {

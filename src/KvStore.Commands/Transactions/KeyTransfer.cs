@@ -75,7 +75,8 @@ internal sealed record KeyTransfer(
     {
         if (arguments.Name == "MOVE")
             return new KeyTransfer(arguments[0], arguments[0], DatabaseAt(arguments, 1), IsMove: true, Replaces: false);
-        var (replaces, database) = (false, default(int?));
+        var replaces = false;
+        var database = default(int?);
         for (var i = 2; i < arguments.Count; i++)
         {
             if (arguments.Either(i, "REPLACE", "DB")) replaces = true;

@@ -47,7 +47,8 @@ internal sealed record ListMove(ReadOnlyMemory<byte> Source, ReadOnlyMemory<byte
     private static OnObject Expect(Arguments arguments)
     {
         if (arguments.Count == 1) return _ => Reply.Ok;
-        var (isLast, element) = (arguments.Integer(1) < 0, arguments[2]);
+        var isLast = arguments.Integer(1) < 0;
+        var element = arguments[2];
         return list => list.Count > 0 && list.MemberAt(isLast ? list.Count - 1 : 0) is var end
             && end.Value.Span.SequenceEqual(element.Span)
             && (arguments.Count == 3 || end.Name.Span.SequenceEqual(arguments[3].Span))

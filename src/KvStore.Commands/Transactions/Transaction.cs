@@ -67,7 +67,8 @@ internal sealed record Transaction : MultiKeyCommand
         var time = at.ExpiryTime;
         if (!at.IsCommitted && _watched.Exists(watched => !watched.IsStill(keys.Find(watched.Key, time), time)))
             return Reply.None;
-        var (draft, replies) = (keys.Draft(), new ReplyCollector());
+        var draft = keys.Draft();
+        var replies = new ReplyCollector();
         foreach (var (invocation, command, wrong) in _steps)
         {
             at = at with { Random = at.Random + 1 };
@@ -90,7 +91,8 @@ internal sealed record Transaction : MultiKeyCommand
 
     internal static Transaction Parse(Arguments arguments)
     {
-        var (transaction, next) = (new Transaction(), 1);
+        var transaction = new Transaction();
+        var next = 1;
         if (!ArgumentParser.TryInteger(arguments[0], out var watched) || watched < 0 || watched > (arguments.Count - 1) / 3)
             throw RefusedException.Syntax();
         for (; watched > 0; watched--, next += 3)

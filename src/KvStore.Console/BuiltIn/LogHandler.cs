@@ -29,7 +29,8 @@ internal sealed class LogHandler : CommandHandlerActor
             WithLevel(arguments, level => Peek(arguments.ArgumentValues("count").Last(), level)));
         Process(LogPalette.Tail.Name, (_, arguments) => WithLevel(arguments, level =>
         {
-            (_follower, _followed) = (Sender, level);
+            _follower = Sender;
+            _followed = level;
             Context.System.EventStream.Subscribe(Self, typeof(LogEvent));
         }));
         Process(LogPalette.Append.Name, (_, arguments) =>

@@ -8,8 +8,12 @@ public sealed class Command : INoSerializationVerificationNeeded
 {
     private readonly Tuple<string, string>[] _arguments;
 
-    public Command(string palette, string name, Tuple<string, string>[] arguments) =>
-        (Palette, Name, _arguments) = (palette, name, [.. arguments]);
+    public Command(string palette, string name, Tuple<string, string>[] arguments)
+    {
+        Palette = palette;
+        Name = name;
+        _arguments = [.. arguments];
+    }
 
     public IEnumerable<Tuple<string, string>> Arguments => _arguments;
 

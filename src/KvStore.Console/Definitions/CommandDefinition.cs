@@ -5,8 +5,12 @@ namespace Petabridge.Cmd;
 /// <summary>The name, description and arguments of a command. Immutable.</summary>
 public sealed class CommandDefinition
 {
-    internal CommandDefinition(string name, string description, ImmutableList<ArgumentDefinition> arguments) =>
-        (Name, Description, Arguments) = (name, description, arguments);
+    internal CommandDefinition(string name, string description, ImmutableList<ArgumentDefinition> arguments)
+    {
+        Name = name;
+        Description = description;
+        Arguments = arguments;
+    }
 
     public string Description { get; }
 

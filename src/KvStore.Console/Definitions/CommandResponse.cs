@@ -8,7 +8,11 @@ public class CommandResponse : INoSerializationVerificationNeeded
     /// <summary>A final response that prints no line.</summary>
     public static readonly CommandResponse Empty = new("");
 
-    public CommandResponse(string msg, bool final = true) => (Msg, Final) = (msg, final);
+    public CommandResponse(string msg, bool final = true)
+    {
+        Msg = msg;
+        Final = final;
+    }
 
     public bool Final { get; }
 

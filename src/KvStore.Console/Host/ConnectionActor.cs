@@ -45,7 +45,11 @@ internal sealed class ConnectionActor : ReceiveActor, IWithTimers
     public ConnectionActor(
         Socket client, HostSettings settings, ImmutableList<CommandPaletteHandler> palettes, byte[] welcome, string? refusal)
     {
-        (_client, _settings, _palettes, _welcome, _refusal) = (client, settings, palettes, welcome, refusal);
+        _client = client;
+        _settings = settings;
+        _palettes = palettes;
+        _welcome = welcome;
+        _refusal = refusal;
         _outbox = new FrameQueue(settings.Limits.PendingBytes);
         Receive<Opened>(opened => OnOpened(opened.Stream));
         Receive<Received>(received => OnReceived(received.Bytes));
@@ -179,7 +183,8 @@ internal sealed class ConnectionActor : ReceiveActor, IWithTimers
 
     private void OnLoginChecked(IConsoleSession? session, string refusal)
     {
-        (_login, _session) = (null, session);
+        _login = null;
+        _session = session;
         if (session is null) Close(refusal);
         else
         {
@@ -199,7 +204,8 @@ internal sealed class ConnectionActor : ReceiveActor, IWithTimers
             _session.End(hasFailed: null);
             Context.Stop(_run);
             Context.Stop(_handler!);
-            (_run, _handler) = (null, null);
+            _run = null;
+            _handler = null;
         }
         Close(why);
     }
@@ -225,7 +231,8 @@ internal sealed class ConnectionActor : ReceiveActor, IWithTimers
     private void OnResponded(CommandRun.Responded responded)
     {
         if (!responded.Run.Equals(_run) || _isCancelled) return;
-        var (response, hasFailed) = (responded.Response, responded.Response is ErroredCommandResponse);
+        var response = responded.Response;
+        var hasFailed = responded.Response is ErroredCommandResponse;
         if (response.Final) End(hasFailed, response.Msg, isKnown: response is not ErroredCommandResponse { IsUnknown: true });
         else Write(new ConsoleMessage.Output(Cut(response.Msg)));
     }
@@ -244,7 +251,9 @@ internal sealed class ConnectionActor : ReceiveActor, IWithTimers
     {
         _session!.End(isKnown ? hasFailed : null);
         Context.Stop(_run!);
-        (_run, _handler, _isCancelled) = (null, null, false);
+        _run = null;
+        _handler = null;
+        _isCancelled = false;
         Write(new ConsoleMessage.End(hasFailed, Cut(text)));
         AwaitCommand();
     }

@@ -32,7 +32,9 @@ internal sealed class HostActor : ReceiveActor, IWithTimers
 
     public HostActor(HostSettings settings, ImmutableList<CommandPaletteHandler> palettes, Action<IPEndPoint?> bound)
     {
-        (_settings, _palettes, _bound) = (settings, palettes, bound);
+        _settings = settings;
+        _palettes = palettes;
+        _bound = bound;
         var address = ((ExtendedActorSystem)Context.System).Provider.DefaultAddress;
         _welcome = ConsoleCodec.Write(
             new ConsoleMessage.Welcome(
@@ -93,7 +95,8 @@ internal sealed class HostActor : ReceiveActor, IWithTimers
     private void OnAccepted(Socket client)
     {
         AcceptNext();
-        var (open, limit) = (Context.GetChildren().Count(), _settings.Limits.Connections);
+        var open = Context.GetChildren().Count();
+        var limit = _settings.Limits.Connections;
         if (open >= 2 * limit) // Too many refusals are pending: close without sending a reason.
         {
             client.Dispose();
@@ -104,7 +107,8 @@ internal sealed class HostActor : ReceiveActor, IWithTimers
             : $"This node has {limit} consoles open, which is the limit. Nothing was done. Close one.";
         client.NoDelay = true;
         if (_settings.KeepAliveSeconds > 0) EnableKeepAlive(client, _settings.KeepAliveSeconds);
-        var (endpoint, number) = (Uri.EscapeDataString($"{client.RemoteEndPoint}"), ++_connections);
+        var endpoint = Uri.EscapeDataString($"{client.RemoteEndPoint}");
+        var number = ++_connections;
         var name = Context.Child(endpoint).IsNobody() ? endpoint : $"{endpoint}-{number}";
         Context.ActorOf(ConnectionActor.Props(client, _settings, _palettes, _welcome, refusal), name);
     }

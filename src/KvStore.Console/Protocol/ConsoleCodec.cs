@@ -66,7 +66,8 @@ internal static class ConsoleCodec
     /// <exception cref="ConsoleProtocolException">The frame is invalid, and nothing after it can be read.</exception>
     public static bool TryRead(ReadOnlySpan<byte> bytes, int longest, out ConsoleMessage? message, out int consumed)
     {
-        (message, consumed) = (null, 0);
+        message = null;
+        consumed = 0;
         if (bytes.Length < LengthSize) return false;
         var length = BinaryPrimitives.ReadUInt32BigEndian(bytes);
         if (length == 0 || length > (uint)longest)

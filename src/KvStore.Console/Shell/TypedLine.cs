@@ -11,7 +11,10 @@ internal static class TypedLine
     /// <summary>Returns the words, or null if a quote is not closed or the line ends with a backslash.</summary>
     public static string[]? Split(string line)
     {
-        var (words, word, isInWord, isQuoted) = (new List<string>(), new StringBuilder(), false, false);
+        var words = new List<string>();
+        var word = new StringBuilder();
+        var isInWord = false;
+        var isQuoted = false;
         for (var i = 0; i < line.Length; i++)
         {
             var letter = line[i];
@@ -22,7 +25,11 @@ internal static class TypedLine
                 word.Append(line[i]);
                 isInWord = true;
             }
-            else if (letter == '"') (isQuoted, isInWord) = (!isQuoted, true);
+            else if (letter == '"')
+            {
+                isQuoted = !isQuoted;
+                isInWord = true;
+            }
             else if (isQuoted || !char.IsWhiteSpace(letter))
             {
                 word.Append(letter);

@@ -11,7 +11,8 @@ internal sealed record ArchiveVerification(int Files, long Bytes, IReadOnlyList<
     public static ArchiveVerification Run(BackupFolder folder, Action<long, long>? progress = null)
     {
         List<(string Name, string Problem, NodeId? Node)> found = [];
-        var (files, bytes) = (0, 0L);
+        var files = 0;
+        var bytes = 0L;
         var catalog = Try(Catalog.Name, () => folder.ReadCatalog()) ?? Catalog.Empty;
         var nodes = catalog.Runs.ToDictionary(run => run.Id, run => run.Node);
         for (var page = catalog.FirstPage; page <= catalog.OpenPage; page++)
@@ -20,7 +21,8 @@ internal sealed record ArchiveVerification(int Files, long Bytes, IReadOnlyList<
             foreach (var chunk in Try(name, () => LogIndex.Read(folder, catalog, page)) ?? [])
             {
                 if (!nodes.TryGetValue(chunk.Run, out var node)) continue;
-                (files, bytes) = (files + 1, bytes + chunk.Bytes);
+                files++;
+                bytes += chunk.Bytes;
                 if (folder.ProblemOf(chunk.Name, chunk.Bytes, chunk.Sha256) is { } why) found.Add((chunk.Name, why, node));
             }
             progress?.Invoke(bytes, bytes * (catalog.Pages.Count + 1) / (page - catalog.FirstPage + 1));

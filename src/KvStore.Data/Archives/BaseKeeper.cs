@@ -142,7 +142,8 @@ internal sealed class BaseKeeper(ILogSource source, BackupWriter writer, FollowO
     private Task Prune(DateTimeOffset cutoff)
     {
         // A failure is retried after the next base, not in each round.
-        (_isPruned, _horizon) = (true, writer.Catalog.HorizonAt(cutoff));
+        _isPruned = true;
+        _horizon = writer.Catalog.HorizonAt(cutoff);
         var result = writer.Prune(keep: 1, cutoff);
         if (result.Removed.Count > 0) options.Backup.Remark?.Invoke($"removed: {string.Join(", ", result.Removed)}");
         foreach (var name in result.Unreadable)

@@ -19,7 +19,8 @@ internal sealed class CatalogWriter
     /// <param name="id">Unique to this writer; null if it holds a folder's lock.</param>
     public CatalogWriter(BackupFolder folder, string? id)
     {
-        (_folder, _id) = (folder, id);
+        _folder = folder;
+        _id = id;
 
         // A new catalog would hide the loss of the old one, and a restore would leave out the logged writes without notice.
         _committed = folder.RequireCatalog(out _version);

@@ -7,7 +7,8 @@ internal readonly record struct Moment(long Stamp, DateTimeOffset Time)
     public static DateTimeOffset Median(IEnumerable<DateTimeOffset> clocks, DateTimeOffset own)
     {
         var sorted = clocks.Order().ToList();
-        var (low, high) = (sorted[(sorted.Count - 1) / 2], sorted[sorted.Count / 2]);
+        var low = sorted[(sorted.Count - 1) / 2];
+        var high = sorted[sorted.Count / 2];
         return own - low <= high - own ? low : high;
     }
 }

@@ -151,16 +151,19 @@ internal sealed class BackupFolder(IArchiveStorage objects)
     {
         try
         {
-            (manifest, problem) = (ReadManifest(name), null);
+            manifest = ReadManifest(name);
+            problem = null;
             return true;
         }
         catch (BackupException refused) when (refused is not ArchiveUnavailableException)
         {
-            (manifest, problem) = (null, refused.Detail ?? refused.Message);
+            manifest = null;
+            problem = refused.Detail ?? refused.Message;
         }
         catch (StorageIOException refused)
         {
-            (manifest, problem) = (null, Unreadable(refused));
+            manifest = null;
+            problem = Unreadable(refused);
         }
         return false;
     }

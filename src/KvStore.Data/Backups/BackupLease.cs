@@ -11,7 +11,12 @@ internal sealed class BackupLease : IDisposable
 {
     private readonly IDisposable? _lock;
 
-    private BackupLease(string name, IDisposable? held, string? problem) => (Name, _lock, Problem) = (name, held, problem);
+    private BackupLease(string name, IDisposable? held, string? problem)
+    {
+        Name = name;
+        _lock = held;
+        Problem = problem;
+    }
 
     public string Name { get; }
 

@@ -16,7 +16,8 @@ internal sealed class BackupRun(ILogSource source, BackupWriter writer, BackupOp
 
     public async Task<BackupResult> Run(CancellationToken cancelled)
     {
-        var (begunAt, begun) = (options.Time.GetUtcNow(), options.Time.GetTimestamp());
+        var begunAt = options.Time.GetUtcNow();
+        var begun = options.Time.GetTimestamp();
         var cut = new ClusterCut(source, writer, options, _away);
         var taken = await cut.Take(cancelled) ?? throw TooFew(["No node took a checkpoint."]);
         RequireEnough(taken);

@@ -33,7 +33,9 @@ internal sealed record BackupVerification(
     {
         var files = names.SelectMany(name => folder.TryRead(name, out var manifest, out _) ? manifest.Files : [])
             .DistinctBy(file => file.StoredAs).ToList();
-        var (done, all, problems) = (0L, files.Sum(file => file.Bytes), new Dictionary<string, string>());
+        var done = 0L;
+        var all = files.Sum(file => file.Bytes);
+        var problems = new Dictionary<string, string>();
         foreach (var file in files)
         {
             if (ProblemOf(folder, file) is { } problem) problems[file.StoredAs] = problem;

@@ -149,7 +149,8 @@ internal sealed class BackupWriter : IDisposable
     {
         // A killed run may have renamed a file without syncing the folder.
         if (Folder.IsLocal) _files.SyncDirectory(Folder.FilesPath);
-        var (name, bytes) = (BackupFolder.ManifestName(manifest.Name), ManifestFile.Write(manifest));
+        var name = BackupFolder.ManifestName(manifest.Name);
+        var bytes = ManifestFile.Write(manifest);
         if (bytes.Length > BackupFolder.MaxDocumentBytes)
             throw new BackupException(
                 $"The nodes have so many files that the manifest would exceed {BackupFolder.MaxDocumentBytes >> 20} MiB. "

@@ -33,7 +33,9 @@ internal sealed class NodeCheckpoints : IDisposable
     /// <summary>Without <c>files</c>, the data set must be on the operating system's file system.</summary>
     public NodeCheckpoints(DataSet data, string dataDirectory, Func<Ring> ring, TimeProvider time, IFileSystem? files = null)
     {
-        (_data, _ring, _time) = (data, ring, time);
+        _data = data;
+        _ring = ring;
+        _time = time;
         _folder = new CheckpointFolder(files ?? RealFileSystem.Instance, dataDirectory);
         Log = new NodeLog(data, ring, time);
         _sweeps = time.CreateTimer(_ => Sweep(), null, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);

@@ -25,12 +25,14 @@ internal static class CreateTableRequest
     /// <exception cref="TableException">The request is invalid.</exception>
     public static TableDefinition Parse(JsonElement json)
     {
-        var (name, settings) = (Validate(Input, json), TableSettings.OfTable(json));
+        var name = Validate(Input, json);
+        var settings = TableSettings.OfTable(json);
         TableSettings.CheckThroughput(settings, settings.IsOnDemand());
         if (!settings.IsOnDemand() && !settings.HasThroughput())
             throw TableException.InvalidParameter(
                 "ReadCapacityUnits and WriteCapacityUnits must both be specified when BillingMode is PROVISIONED");
-        var (attributes, keyCount) = (SchemaReader.Attributes(json), json.Elements("KeySchema").Count);
+        var attributes = SchemaReader.Attributes(json);
+        var keyCount = json.Elements("KeySchema").Count;
         if (keyCount > attributes.Count)
             throw TableException.Validation("Invalid KeySchema: Some index key attribute have no definition");
         var table = new TableDefinition(0, name, SchemaReader.Key(json, attributes))
@@ -56,7 +58,8 @@ internal static class CreateTableRequest
     {
         var member = isGlobal ? Global : Local;
         if (json.Member(member) is null) return table;
-        var (elements, indexes) = (json.Elements(member), table.Indexes.ToList());
+        var elements = json.Elements(member);
+        var indexes = table.Indexes.ToList();
         if (elements.Count == 0) throw TableException.InvalidParameter($"List of {member} is empty");
         if (!isGlobal && table.Key.Sort is null)
             throw TableException.InvalidParameter(

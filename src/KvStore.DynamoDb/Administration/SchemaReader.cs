@@ -44,7 +44,9 @@ internal static class SchemaReader
     /// <summary>Reads an index. The catalogue assigns its id.</summary>
     public static IndexDefinition Index(JsonElement json, IReadOnlyList<KeyAttribute> attributes, KeySchema table, bool isGlobal)
     {
-        var (name, key, projection) = (json.Text("IndexName")!, Key(json, attributes, isGlobal), json.GetProperty("Projection"));
+        var name = json.Text("IndexName")!;
+        var key = Key(json, attributes, isGlobal);
+        var projection = json.GetProperty("Projection");
         if (!isGlobal && key.Sort is null)
             throw TableException.InvalidParameter($"Index KeySchema does not have a range key for index: {name}");
         if (!isGlobal && key.Partition != table.Partition)

@@ -19,7 +19,8 @@ internal static class TableDescription
     /// <param name="sizeOf">Returns the size of an index, or of the table for null.</param>
     public static JsonObject Of(TableDefinition table, Func<IndexDefinition?, (long Items, long Bytes)> sizeOf)
     {
-        var (settings, (items, bytes)) = (table.Settings, sizeOf(null));
+        var settings = table.Settings;
+        var (items, bytes) = sizeOf(null);
         var attributes = table.AttributeDefinitions.Intersect(SchemaReader.KeyAttributes(table))
             .Select(attribute => Object(("AttributeName", attribute.Name), ("AttributeType", $"{attribute.Type}")));
         var stream = table.Stream is null ? default(TableStreamId?) : TableStreamId.Of(table);

@@ -85,7 +85,8 @@ internal static class TableDocument
         request.Remove(StreamSpecification.Name);
         request["BillingMode"] = isOnDemand ? TableSettings.OnDemand : (object?)mode;
         request["TableClass"] = json.Member("TableClass") ?? json.Member("TableClassSummary")?.Member("TableClass");
-        var (keys, isTrimmed) = (ListOf(json, "KeySchema"), false);
+        var keys = ListOf(json, "KeySchema");
+        var isTrimmed = false;
         foreach (var member in (string[])["LocalSecondaryIndexes", "GlobalSecondaryIndexes"])
         {
             if (json.Member(member) is not { ValueKind: JsonValueKind.Array }) continue;

@@ -31,7 +31,9 @@ internal sealed class UpdateTableRequest
     /// <exception cref="TableException">The request is invalid.</exception>
     public UpdateTableRequest(JsonElement json)
     {
-        (Name, _json, _settings) = (Validate(Input, json), json, TableSettings.OfTable(json));
+        Name = Validate(Input, json);
+        _json = json;
+        _settings = TableSettings.OfTable(json);
         TableSettings.CheckSupported(json);
         string[] others = ["DeletionProtectionEnabled", StreamSpecification.Name, "SSESpecification"];
         if (_settings.Count == 0 && json.Elements(Updates).Count == 0 && others.All(name => json.Member(name) is null))
@@ -87,7 +89,8 @@ internal sealed class UpdateTableRequest
         if (!given.HasThroughput()
             || given.Any(one => one.Key != "BillingMode" && current.GetValueOrDefault(one.Key) != one.Value))
             return;
-        var (read, write) = (given[TableSettings.ReadUnits], given[TableSettings.WriteUnits]);
+        var read = given[TableSettings.ReadUnits];
+        var write = given[TableSettings.WriteUnits];
         throw TableException.Validation(
             "The provisioned throughput for the table will not change. The requested value equals the current value. "
             + $"Current ReadCapacityUnits provisioned for the table: {read}. Requested ReadCapacityUnits: {read}. "

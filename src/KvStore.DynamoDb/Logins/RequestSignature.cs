@@ -29,8 +29,9 @@ internal readonly struct RequestSignature
         _request = request;
         var header = request.Headers.Authorization.ToString();
         if (!header.StartsWith("AWS4-", StringComparison.Ordinal)) throw ProtocolErrors.MissingSignature();
-        (_credential, _signedHeaders, _signature) =
-            (Parameter(header, "Credential="), Parameter(header, "SignedHeaders="), Parameter(header, "Signature="));
+        _credential = Parameter(header, "Credential=");
+        _signedHeaders = Parameter(header, "SignedHeaders=");
+        _signature = Parameter(header, "Signature=");
         var missing = Requires(_credential, "Credential") + Requires(_signature, "Signature")
             + Requires(_signedHeaders, "SignedHeaders");
         if (!request.Headers.ContainsKey(DateHeader) && request.Headers.Date.Count == 0)
@@ -42,7 +43,14 @@ internal readonly struct RequestSignature
     }
 
     /// <summary>The id of the key with which the client claims to sign.</summary>
-    public string KeyId => (_credential.Span.IndexOf('/') is >= 0 and var end ? _credential[..end] : _credential).ToString();
+    public string KeyId
+    {
+        get
+        {
+            var end = _credential.Span.IndexOf('/');
+            return (end >= 0 ? _credential[..end] : _credential).ToString();
+        }
+    }
 
     /// <summary>Checks all that depends neither on the secret nor on the body.</summary>
     public void CheckScope(DateTimeOffset now)
@@ -50,13 +58,16 @@ internal readonly struct RequestSignature
         if (_credential.ToString().Split('/') is not [_, var day, _, var service, "aws4_request"])
             throw ProtocolErrors.IncompleteSignature(
                 "Credential must have exactly 5 slash-delimited elements, e.g. keyid/date/region/service/term");
-        var (signedAt, headers) = (SignedAt(), _signedHeaders.ToString().Split(';'));
+        var signedAt = SignedAt();
+        var headers = _signedHeaders.ToString().Split(';');
         foreach (var name in (ReadOnlySpan<string>)["host", "x-amz-target"])
         {
             if (!headers.Contains(name))
                 throw ProtocolErrors.IncompleteSignature($"'{name}' must be a 'SignedHeader' in the AWS Authorization.");
         }
-        var (earliest, latest, minutes) = (now - MaxClockSkew, now + MaxClockSkew, MaxClockSkew.TotalMinutes);
+        var earliest = now - MaxClockSkew;
+        var latest = now + MaxClockSkew;
+        var minutes = MaxClockSkew.TotalMinutes;
         // The SDKs correct their clocks after these two messages.
         var fault = signedAt < earliest
             ? $"Signature expired: {Text(signedAt)} is now earlier than {Text(earliest)} ({Text(now)} - {minutes} min.)"
@@ -90,7 +101,8 @@ internal readonly struct RequestSignature
         var start = header.IndexOf(name, StringComparison.Ordinal);
         if (start < 0) return default;
         var rest = header.AsMemory(start + name.Length);
-        return rest.Span.IndexOfAny(',', ' ') is >= 0 and var end ? rest[..end] : rest;
+        var end = rest.Span.IndexOfAny(',', ' ');
+        return end >= 0 ? rest[..end] : rest;
     }
 
     private static byte[] Sign(byte[] key, string text) => HMACSHA256.HashData(key, Encoding.UTF8.GetBytes(text));

@@ -92,9 +92,12 @@ internal sealed class BatchOperations(ITableService tables, DynamoDbMetrics metr
     {
         // With these, a batch of small items is read completely, however short memory is.
         await memory.ReserveItems(2 * Math.Min(parts.Count, SmallestWave));
-        var (bytes, next) = (0L, 0);
-        while (memory.TryReserveWave(Math.Min(Wave, parts.Count - next)) is > 0 and var count)
+        var bytes = 0L;
+        var next = 0;
+        while (true)
         {
+            var count = memory.TryReserveWave(Math.Min(Wave, parts.Count - next));
+            if (count == 0) break;
             var wave = parts.GetRange(next, count);
             next += count;
             await Task.WhenAll(wave.Select(part => part.Run(tables.GetItem)));
@@ -175,6 +178,10 @@ internal sealed class BatchOperations(ITableService tables, DynamoDbMetrics metr
             }
         }
 
-        public void Discard() => (IsProcessed, Item) = (false, null);
+        public void Discard()
+        {
+            IsProcessed = false;
+            Item = null;
+        }
     }
 }

@@ -42,7 +42,8 @@ internal sealed class ContinuousBackups(
     private async Task<ApiReply> Update(Call call)
     {
         var table = await Find(call, UpdateBackupsInput);
-        var (backup, enables) = (Latest, call.Json.GetProperty(Recovery).Flag("PointInTimeRecoveryEnabled") == true);
+        var backup = Latest;
+        var enables = call.Json.GetProperty(Recovery).Flag("PointInTimeRecoveryEnabled") == true;
         if (enables && backup is null && !protection.IsAccepted)
             throw Unsupported.EnablingRecovery.Refuse("PointInTimeRecoveryEnabled");
         if (!enables && backup is not null)
@@ -61,7 +62,8 @@ internal sealed class ContinuousBackups(
 
     private ApiReply ReplyOf(TableDefinition table, BackupStatus? backup)
     {
-        var (createdAt, days) = (table.CreatedAt, protection.RecoveryDaysOf(table));
+        var createdAt = table.CreatedAt;
+        var days = protection.RecoveryDaysOf(table);
         var status = backup is null && days is null ? "DISABLED" : "ENABLED";
         var recovery = ReplyJson.Object(("PointInTimeRecoveryStatus", status), (EchoedProtection.Days, days));
         if (backup?.RestorableThrough is { } last && last.ToUnixTimeMilliseconds() >= createdAt)

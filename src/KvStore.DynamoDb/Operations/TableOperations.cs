@@ -85,8 +85,10 @@ internal sealed class TableOperations(ITableService tables, EchoedProtection pro
     private async Task<ApiReply> List(Call call)
     {
         ListInput.Validate(call.Json);
-        var (limit, after) = ((int)(call.Json.Integer("Limit") ?? ApiLimits.ListedTables), call.Json.Text(Start));
-        var (found, hasMore) = (new List<string>(), true);
+        var limit = (int)(call.Json.Integer("Limit") ?? ApiLimits.ListedTables);
+        var after = call.Json.Text(Start);
+        var found = new List<string>();
+        var hasMore = true;
         while (hasMore && found.Count <= limit)
         {
             (var names, hasMore) = await tables.ListTables(after, ApiLimits.ListedTables + 1);
@@ -102,7 +104,8 @@ internal sealed class TableOperations(ITableService tables, EchoedProtection pro
     {
         var name = call.Authorize(TableShapes.Validate(ExpiryInput, call.Json));
         var given = call.Json.GetProperty(Expiry);
-        var (isEnabled, attribute) = (given.Flag("Enabled") == true, given.Text("AttributeName")!);
+        var isEnabled = given.Flag("Enabled") == true;
+        var attribute = given.Text("AttributeName")!;
         _ = await tables.UpdateTable(name, table =>
         {
             if (table.TimeToLiveAttribute is { } current && current != attribute)

@@ -41,7 +41,8 @@ internal sealed class TagOperations(ITableService tables)
 
     private async Task<ApiReply> Tag(Call call)
     {
-        var (name, tags) = (TableOf(call, TagInput), TagRequests.Read(call.Json));
+        var name = TableOf(call, TagInput);
+        var tags = TagRequests.Read(call.Json);
         if (tags.Count == 0) throw TableException.Validation("Atleast one Tag needs to be provided as Input.");
         _ = await tables.UpdateTable(name, table => TagRequests.Add(table, tags), call.Invocation) ?? throw NotFound(call);
         return ApiReply.Empty;
@@ -49,7 +50,8 @@ internal sealed class TagOperations(ITableService tables)
 
     private async Task<ApiReply> Untag(Call call)
     {
-        var (name, keys) = (TableOf(call, UntagInput), call.Json.Elements("TagKeys").Select(key => key.GetString()).ToHashSet());
+        var name = TableOf(call, UntagInput);
+        var keys = call.Json.Elements("TagKeys").Select(key => key.GetString()).ToHashSet();
         if (keys.Count == 0) throw TableException.Validation("Atleast one Tag Key needs to be provided as Input.");
         var changed = await tables.UpdateTable(
             name, table => table with { Tags = table.Tags.Where(tag => !keys.Contains(tag.Key)).ToDictionary() },

@@ -64,7 +64,11 @@ internal sealed class CallMemory(RequestMemory.Share share, TimeProvider time)
     }
 
     /// <summary>Records the size of the items that a wave has found.</summary>
-    public void OnWaveRead(long bytes) => (_spare, _promised) = (_spare - bytes, _promised + bytes);
+    public void OnWaveRead(long bytes)
+    {
+        _spare -= bytes;
+        _promised += bytes;
+    }
 
     /// <summary>Charges a part of the reply. That of a write is never withheld because of other requests.</summary>
     public void AddReply(int bytes, bool isRead)

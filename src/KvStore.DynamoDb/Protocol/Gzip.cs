@@ -28,7 +28,8 @@ internal static class Gzip
     public static async Task<ReadOnlyMemory<byte>> Decode(ReadOnlyMemory<byte> body, RequestMemory.Share share, TimeProvider time)
     {
         using var source = new GZipStream(new MemoryStream(body.ToArray()), CompressionMode.Decompress);
-        var (buffer, length) = (Array.Empty<byte>(), 0);
+        var buffer = Array.Empty<byte>();
+        var length = 0;
         while (length == buffer.Length)
         {
             if (length > ApiLimits.RequestBytes) throw ProtocolErrors.TooLarge();
@@ -76,10 +77,13 @@ internal static class Gzip
     }
 
     /// <summary><see cref="GZipStream"/> accepts a truncated body, so the checksum of its last member is verified here.</summary>
-    private static bool HasTrailer(ReadOnlySpan<byte> body, ReadOnlySpan<byte> decoded) =>
-        body.Length > TrailerBytes && BinaryPrimitives.ReadInt32LittleEndian(body[^sizeof(int)..]) is >= 0 and var size
-        && size <= decoded.Length
-        && BinaryPrimitives.ReadUInt32LittleEndian(body[^TrailerBytes..]) == Crc32.HashToUInt32(decoded[^size..]);
+    private static bool HasTrailer(ReadOnlySpan<byte> body, ReadOnlySpan<byte> decoded)
+    {
+        if (body.Length <= TrailerBytes) return false;
+        var size = BinaryPrimitives.ReadInt32LittleEndian(body[^sizeof(int)..]);
+        if (size < 0 || size > decoded.Length) return false;
+        return BinaryPrimitives.ReadUInt32LittleEndian(body[^TrailerBytes..]) == Crc32.HashToUInt32(decoded[^size..]);
+    }
 
     private static TableException Damaged() => TableException.Serialization(
         "The request's body is not valid gzip. Nothing was changed. Compress it, or omit Content-Encoding.");

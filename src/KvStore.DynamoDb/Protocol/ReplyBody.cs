@@ -55,7 +55,8 @@ internal sealed class ReplyBody(CallMemory memory, bool isRead) : IBufferWriter<
     public void CompressFor(HttpContext context)
     {
         if ((Rest is null && _firstLength < Gzip.MinReplyBytes) || !Gzip.IsAccepted(context.Request)) return;
-        (Rest, _firstLength) = (Gzip.Encode(First, Rest ?? []), 0);
+        Rest = Gzip.Encode(First, Rest ?? []);
+        _firstLength = 0;
         context.Response.Headers.ContentEncoding = Gzip.Name;
     }
 

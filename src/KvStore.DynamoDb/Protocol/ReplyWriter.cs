@@ -58,7 +58,9 @@ internal static class ReplyWriter
 
     private static void SetHeaders(HttpResponse response, int status, string contentType, long length, uint checksum)
     {
-        (response.StatusCode, response.ContentType, response.ContentLength) = (status, contentType, length);
+        response.StatusCode = status;
+        response.ContentType = contentType;
+        response.ContentLength = length;
         response.Headers["x-amzn-RequestId"] = response.HttpContext.TraceIdentifier;
         response.Headers["x-amz-crc32"] = checksum.ToString(CultureInfo.InvariantCulture);
     }

@@ -74,12 +74,14 @@ internal sealed class SingleStatement(ITableService tables)
     /// <summary>The reads run in turn, because each may use only what the earlier ones have left of the page's limits.</summary>
     private async Task<Found> ReadPage(SelectStatement select, List<PagedRequest> reads)
     {
-        var (page, total) = (Page.Empty, select.Capacity == CapacityDetail.None ? null : new ConsumedCapacity(0, []));
+        var page = Page.Empty;
+        var total = select.Capacity == CapacityDetail.None ? null : new ConsumedCapacity(0, []);
         foreach (var read in reads)
         {
             var rest = read.After(page);
             var (part, capacity) = await (rest is QueryRequest query ? tables.Query(query) : tables.Scan((ScanRequest)rest));
-            (page, total) = (page.Concat(part), total?.Plus(capacity!));
+            page = page.Concat(part);
+            total = total?.Plus(capacity!);
             if (page.LastEvaluatedKey is not null) break;
         }
         return new Found([.. page.Items.Select(select.Shape)], page.LastEvaluatedKey, total);

@@ -68,8 +68,9 @@ internal sealed class RecordOperations(ITableService tables, TimeProvider time)
     private async Task<ApiReply> GetIterator(Call call)
     {
         var shards = TableStreamId.Of(await StreamOperations.Find(tables, call, IteratorInput)).Shards;
-        var (name, type, sequence) =
-            (call.Json.Text("ShardId")!, call.Json.Text("ShardIteratorType"), call.Json.Text("SequenceNumber"));
+        var name = call.Json.Text("ShardId")!;
+        var type = call.Json.Text("ShardIteratorType");
+        var sequence = call.Json.Text("SequenceNumber");
         if (Array.FindAll(shards, one => StreamNames.Shard(one) == name) is not [var shard])
             throw StreamOperations.NotFound("Shard", name);
         if (type is At or After != sequence is not null)

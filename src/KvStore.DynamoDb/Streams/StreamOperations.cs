@@ -64,7 +64,8 @@ internal sealed class StreamOperations(ITableService tables)
     private async Task<ApiReply> List(Call call)
     {
         ListInput.Validate(call.Json);
-        var (limit, after) = ((int)(call.Json.Integer("Limit") ?? ApiLimits.ListedStreams), ReadArn(call, Start));
+        var limit = (int)(call.Json.Integer("Limit") ?? ApiLimits.ListedStreams);
+        var after = ReadArn(call, Start);
         var table = call.Json.Text("TableName") is { } name ? call.Authorize(TableNames.Resolve(name)) : null;
         var found = new List<TableStreamId>();
         for (var hasMore = true; hasMore && found.Count <= limit;)
@@ -85,10 +86,12 @@ internal sealed class StreamOperations(ITableService tables)
     private async Task<ApiReply> Describe(Call call)
     {
         var table = await Find(tables, call, DescribeInput);
-        var (stream, status) = (TableStreamId.Of(table), table.Stream!.Status);
+        var stream = TableStreamId.Of(table);
+        var status = table.Stream!.Status;
         var bounds = await Task.WhenAll(stream.Shards.Select(tables.Streams.Bounds));
         var isClosing = status == StreamStatus.Disabled && Array.Exists(bounds, one => !one.IsClosed);
-        var (limit, after) = ((int)(call.Json.Integer("Limit") ?? ShardId.Count), call.Json.Text("ExclusiveStartShardId"));
+        var limit = (int)(call.Json.Integer("Limit") ?? ShardId.Count);
+        var after = call.Json.Text("ExclusiveStartShardId");
         // No shard has children, which is all that a filter can select.
         var shards = Array.FindAll(stream.Shards, shard =>
             call.Json.Member("ShardFilter") is null && string.CompareOrdinal(StreamNames.Shard(shard), after) > 0);

@@ -26,7 +26,9 @@ internal sealed class EmbeddedBackup
     /// <exception cref="ConfigurationException">The options are invalid.</exception>
     public EmbeddedBackup(ActorSystem system, KvStoreBackupOptions options, bool isInMemory)
     {
-        (_system, _options, _log) = (system, options, Logging.GetLogger(system, typeof(EmbeddedBackup)));
+        _system = system;
+        _options = options;
+        _log = Logging.GetLogger(system, typeof(EmbeddedBackup));
         if (!BackupFolder.IsDestination(options.Destination)) throw Invalid("needs a folder or s3://BUCKET/PREFIX");
         if (options.Keep <= TimeSpan.Zero || options.Keep > FollowOptions.MaxKeep)
             throw Invalid("needs a positive Keep of at most 100 years");

@@ -8,7 +8,8 @@ internal static class CorsHeaders
     /// <summary>Adds them, and returns whether the request is a preflight, whose reply is then complete.</summary>
     public static bool Add(HttpContext context)
     {
-        var (asked, headers) = (context.Request.Headers, context.Response.Headers);
+        var asked = context.Request.Headers;
+        var headers = context.Response.Headers;
         headers.AccessControlAllowOrigin = asked.Origin;
         headers.Append("Vary", "Origin");
         // The SDKs correct their clocks by Date. The checksum stays hidden: it covers compressed bytes, which a page never sees.

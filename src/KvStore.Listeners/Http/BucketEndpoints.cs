@@ -53,7 +53,8 @@ internal static class BucketEndpoints
     internal static async Task<IResult> List(Ring ring, Rights rights, KeyCounting counting)
     {
         if (!rights.Keys.IsAll) return List(ring, rights);
-        var (began, counts) = (counting.Time.GetTimestamp(), new Dictionary<BucketName, KeysCounted?>());
+        var began = counting.Time.GetTimestamp();
+        var counts = new Dictionary<BucketName, KeysCounted?>();
         var progressedAt = began;
         foreach (var names in ring.Buckets.Definitions.Select(bucket => bucket.Name).Where(MayCount).Chunk(CountedTogether))
         {

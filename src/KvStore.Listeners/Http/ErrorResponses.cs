@@ -17,7 +17,8 @@ internal static partial class ErrorResponses
         catch (BadHttpRequestException problem) when (!response.HasStarted)
         {
             // ASP.NET's message quotes the parameter's C# declaration, such as "string id".
-            (response.StatusCode, wrong) = (problem.StatusCode, DeclaredName().Replace(problem.Message, "'$1'"));
+            response.StatusCode = problem.StatusCode;
+            wrong = DeclaredName().Replace(problem.Message, "'$1'");
         }
         if (response.HasStarted || response.ContentType is not null || response.StatusCode < StatusCodes.Status400BadRequest)
             return;

@@ -21,7 +21,8 @@ internal sealed class HttpLogins(Authenticator accounts, LoginPort port)
 
     public async ValueTask<LoginResult> LogIn(HttpContext context)
     {
-        var (header, catalogue) = (context.Request.Headers.Authorization.ToString(), accounts.Catalogue);
+        var header = context.Request.Headers.Authorization.ToString();
+        var catalogue = accounts.Catalogue;
         var connection = context.Features.Get<IConnectionItemsFeature>()?.Items;
         if (connection?.TryGetValue(this, out var item) == true && item is Remembered last && last.IsFor(header, catalogue))
             return new LoginResult(last.Login);

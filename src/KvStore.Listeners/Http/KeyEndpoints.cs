@@ -121,7 +121,8 @@ internal static class KeyEndpoints
         var versions = new List<object>();
         foreach (var version in answer.Set.Siblings)
         {
-            var (isHead, cells) = (version.Type != ObjectType.Bytes, answer.Set.Cells);
+            var isHead = version.Type != ObjectType.Bytes;
+            var cells = answer.Set.Cells;
             versions.Add(new
             {
                 dot = version.Dot.ToString(),
@@ -197,7 +198,8 @@ internal static class KeyEndpoints
         Ring ring, byte[]? named, string? hex, string? bucketName, out BucketKey name,
         [NotNullWhen(true)] out BucketDefinition? bucket, [NotNullWhen(false)] out string? wrong)
     {
-        (name, bucket) = (default, null);
+        name = default;
+        bucket = null;
         if (!TryReadBytes(named, hex, out var bytes, out wrong)) return false;
         if (!Key.TryCreate(bytes, out var key, out wrong)) return false;
         if (!BucketName.TryCreate(bucketName ?? BucketName.Default.Value, out var bucketOf, out wrong)) return false;

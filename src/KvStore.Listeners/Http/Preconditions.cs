@@ -21,7 +21,8 @@ internal static class Preconditions
     /// <summary>Returns the write's options with the conditions from its headers added.</summary>
     public static Outcome<VersionOptions> Read(IHeaderDictionary headers, VersionOptions options)
     {
-        var (match, none) = (headers.IfMatch, headers.IfNoneMatch);
+        var match = headers.IfMatch;
+        var none = headers.IfNoneMatch;
         if (match.Count == 0 && none.Count == 0) return options;
         if (match.Count > 0 && none.Count > 0)
             return Problem.Wrong("If-Match and If-None-Match cannot be used together. Nothing was changed.");

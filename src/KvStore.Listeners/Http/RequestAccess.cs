@@ -25,7 +25,9 @@ internal sealed class RequestAccess : IDisposable
 
     public RequestAccess(HttpContext context, Login login, RouteRule rule)
     {
-        (_context, Login, _rule) = (context, login, rule);
+        _context = context;
+        Login = login;
+        _rule = rule;
         _namedAccount = rule.AllowsOwner ? context.Request.RouteValues[RouteRule.AccountValue] as string : null;
         var check = Check;
         _watch = login.WatchRights(check);

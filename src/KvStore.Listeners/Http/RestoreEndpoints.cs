@@ -53,7 +53,9 @@ internal sealed class RestoreEndpoints(KeySpaces spaces, TableRestore tables)
 
     private async Task<IResult> Describe(bool whole, CancellationToken cancelled)
     {
-        var (ring, inUse, note) = (spaces.Ring, default(string), ReadOnlyMemory<byte>.Empty);
+        var ring = spaces.Ring;
+        var inUse = default(string);
+        var note = ReadOnlyMemory<byte>.Empty;
         foreach (var bucket in ring.Buckets.Definitions.Where(bucket => whole && bucket.Name != RestoreBucket.Name))
         {
             var failed = await new KeyListing(spaces)

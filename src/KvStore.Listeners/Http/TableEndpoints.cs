@@ -87,7 +87,8 @@ internal sealed class TableEndpoints(KvNode node, ITableService tables, TableImp
 
     private static IResult ResponseTo(TableError error, HttpRequest request)
     {
-        var (isRead, reason) = (HttpMethods.IsGet(request.Method) || HttpMethods.IsHead(request.Method), error.Message);
+        var isRead = HttpMethods.IsGet(request.Method) || HttpMethods.IsHead(request.Method);
+        var reason = error.Message;
         return error.Type switch
         {
             ErrorType.ResourceNotFound => ValueResponses.NotFound($"there is no table '{request.RouteValues["table"]}'"),
@@ -155,7 +156,8 @@ internal sealed class TableEndpoints(KvNode node, ITableService tables, TableImp
 
     private async Task<IResult> List(HttpRequest request)
     {
-        var (login, limit) = (RequestAccess.Of(request).Login, Limit(request));
+        var login = RequestAccess.Of(request).Login;
+        var limit = Limit(request);
         var after = (string?)request.Query["after"] is { Length: > 0 } given ? TableDocument.CheckName(given) : null;
         var found = new List<string>();
         for (var hasMore = MayHaveTables; hasMore && found.Count <= limit;)
@@ -175,7 +177,8 @@ internal sealed class TableEndpoints(KvNode node, ITableService tables, TableImp
 
     private Task<IResult> Create(HttpRequest request, string name) => WithBody(request, async json =>
     {
-        var (wanted, isDryRun) = (TableDocument.Parse(name, json, protection), Flag(request, "dry_run"));
+        var wanted = TableDocument.Parse(name, json, protection);
+        var isDryRun = Flag(request, "dry_run");
         if (Array.Find(OptionsOfCreation, option => json.TryGetProperty(option, out _)) is { } misplaced)
             throw TableException.Validation($"the body is a definition. Nothing was changed. Put '{misplaced}' into the URL");
         if (Flag(request, "creating"))
@@ -209,7 +212,8 @@ internal sealed class TableEndpoints(KvNode node, ITableService tables, TableImp
 
     private Task<IResult> Write(HttpRequest request, string name) => WithBody(request, async json =>
     {
-        var (keepsExisting, allowsUnindexed) = (Flag(request, "keep_existing"), Flag(request, "allow_unindexed"));
+        var keepsExisting = Flag(request, "keep_existing");
+        var allowsUnindexed = Flag(request, "allow_unindexed");
         if (allowsUnindexed && RequestAccess.Of(request).Login.Refusal(Access.ToTable(Role.Admin, name)) is { } refusal)
             return AccessMiddleware.Denied(refusal);
         var activates = Flag(request, "activate");

@@ -37,7 +37,9 @@ internal static class ValueBody
         if (request.ContentLength > most) return Refuse($"the value has {request.ContentLength} bytes", most);
         // One extra byte detects an oversized body that has no Content-Length.
         var last = (int)(request.ContentLength ?? most) + 1;
-        var (buffer, length, time) = (Array.Empty<byte>(), 0, ListenerRuntime.Machine.Time);
+        var buffer = Array.Empty<byte>();
+        var length = 0;
+        var time = ListenerRuntime.Machine.Time;
         while (true)
         {
             if (length == buffer.Length)

@@ -26,7 +26,8 @@ internal sealed record ValueRequest(BucketKey Key, VersionOptions Options)
     /// <param name="spaces">The buckets.</param>
     public static Outcome<ValueRequest> Read(HttpRequest request, string? bucketName, KeySpaces spaces)
     {
-        var (query, isRead) = (request.Query, HttpMethods.IsGet(request.Method) || HttpMethods.IsHead(request.Method));
+        var query = request.Query;
+        var isRead = HttpMethods.IsGet(request.Method) || HttpMethods.IsHead(request.Method);
         var known = isRead ? OfReads
             : HttpMethods.IsPut(request.Method) ? OfWrites
             : HttpMethods.IsPost(request.Method) ? OfIncrements
@@ -45,7 +46,8 @@ internal sealed record ValueRequest(BucketKey Key, VersionOptions Options)
     /// <summary>Reads the key, bucket and timeout. Refuses an unknown parameter, and a key that the account lacks.</summary>
     public static Outcome<ValueRequest> Find(HttpRequest request, string? bucketName, KeySpaces spaces, string[] known)
     {
-        var (query, longest) = (request.Query, spaces.Gateway.MaxBudget);
+        var query = request.Query;
+        var longest = spaces.Gateway.MaxBudget;
         if (query.Keys.FirstOrDefault(name => !known.Contains(name, StringComparer.OrdinalIgnoreCase)) is { } unknown)
             return Problem.Wrong(
                 $"'{unknown}' is not a parameter of {request.Method} here. "

@@ -27,7 +27,8 @@ internal sealed class JournalSession(KeySpaces spaces, Login login, Cancellation
     /// <summary>Returns the journals that the account may read.</summary>
     public async Task<List<JournalReader>> All()
     {
-        var (buckets, found) = (spaces.Ring.Buckets, new List<JournalReader>());
+        var buckets = spaces.Ring.Buckets;
+        var found = new List<JournalReader>();
         var readable = buckets.Definitions.Concat(buckets.Implicit).OrderBy(bucket => bucket.Name.Value, StringComparer.Ordinal)
             .Where(bucket => login.Rights.Allows(Access.ToJournal(Role.Read, bucket.Name)));
         foreach (var wave in readable.Chunk(32)) found.AddRange((await Task.WhenAll(wave.Select(Find))).OfType<JournalReader>());

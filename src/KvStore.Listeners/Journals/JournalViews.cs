@@ -16,7 +16,8 @@ internal sealed class JournalViews(JournalSession session, JournalQuery query)
 
     public async Task<JournalPage> List()
     {
-        var (journals, rows) = (await session.All(), new List<object>());
+        var journals = await session.All();
+        var rows = new List<object>();
         var began = session.Time.GetTimestamp();
         foreach (var journal in journals)
         {
@@ -58,7 +59,9 @@ internal sealed class JournalViews(JournalSession session, JournalQuery query)
     /// <summary>It goes through the partitions in order, so only each page is sorted by name.</summary>
     public async Task<JournalPage> Tags()
     {
-        var (bucket, ring, limit) = ((await session.Open(query.Bucket)).Bucket, session.Spaces.Ring, query.Limit);
+        var bucket = (await session.Open(query.Bucket)).Bucket;
+        var ring = session.Spaces.Ring;
+        var limit = query.Limit;
         var after = query.Cursor(JournalKeys.MaxNameBytes) is [_, ..] name ? Key.Create(name) : default;
         var first = after.IsNone ? 0 : ring.PartitionOf(new BucketKey(bucket, JournalKeys.Tag(after))).Value;
         var found = new List<(Key Tag, long LastOffset)>();
@@ -76,7 +79,8 @@ internal sealed class JournalViews(JournalSession session, JournalQuery query)
     /// <summary>Lists the events of an id, of a tag, or else of the whole journal.</summary>
     public async Task<JournalPage> Events()
     {
-        var (journal, began) = (await session.Open(query.Bucket), session.Time.GetTimestamp());
+        var journal = await session.Open(query.Bucket);
+        var began = session.Time.GetTimestamp();
         if (query is { Id: not null, Tag: not null } or { After: not null, Last: not null })
             throw JournalException.Wrong("'id' excludes 'tag', and 'after' excludes 'last'.");
         var page = query.Id is { } id
@@ -90,9 +94,12 @@ internal sealed class JournalViews(JournalSession session, JournalQuery query)
 
     public async Task<JournalPage> Snapshots()
     {
-        var (journal, id) = (await session.Open(query.Bucket), query.RequiredId);
+        var journal = await session.Open(query.Bucket);
+        var id = query.RequiredId;
         var (headers, hasMore, _) = await journal.Snapshots(id, (query.After ?? -1) + 1, query.Limit);
-        var (rows, bytes, read) = (new List<object>(), 0, 0);
+        var rows = new List<object>();
+        var bytes = 0;
+        var read = 0;
         for (; read < headers.Count && bytes < PageBytes; read++)
         {
             if (await journal.SnapshotPart(id, headers[read], 0) is not { } part) continue;

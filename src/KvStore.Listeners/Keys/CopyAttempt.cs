@@ -83,7 +83,8 @@ internal sealed class CopyAttempt(
             HasDefaultTtl = calls[0].Bucket.DefaultTtl is not null,
             Full = gateway.Sizes.Of(calls[0].Bucket)?.WhyFull is { } reason ? ReceivedCommand.FullError(reason) : null,
         };
-        var (at, began) = (context(), gateway.Time.GetTimestamp());
+        var at = context();
+        var began = gateway.Time.GetTimestamp();
         while (gateway.Time.GetElapsedTime(began) < Timeout)
         {
             if (WantsListing)

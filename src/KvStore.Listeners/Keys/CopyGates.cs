@@ -22,7 +22,8 @@ internal sealed class CopyGates(TimeProvider time)
     /// <summary>Returns the common prefix of the keys up to its last colon; null if there is none, or they are few.</summary>
     public static BucketKey? Of(BucketName bucket, IEnumerable<ReadOnlyMemory<byte>> keys)
     {
-        var (prefix, count) = (default(ReadOnlyMemory<byte>), 0);
+        var prefix = default(ReadOnlyMemory<byte>);
+        var count = 0;
         foreach (var key in keys) prefix = count++ == 0 ? key : prefix[..prefix.Span.CommonPrefixLength(key.Span)];
         prefix = prefix[..(prefix.Span.LastIndexOf((byte)':') + 1)];
         return count < MinKeys || prefix.IsEmpty ? null : new BucketKey(bucket, Key.Create(prefix));

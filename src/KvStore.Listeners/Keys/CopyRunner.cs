@@ -41,10 +41,13 @@ internal sealed class CopyRunner(KeyValueGateway gateway, Func<Ring> ring, Local
     public async Task<List<Outcome<Reply>>> Run(List<LaneCall> calls, Action extend)
     {
         using var turns = new ListingTurns(gateway, ring);
-        var (name, began) = (calls[0].Bucket.Name, gateway.Time.GetTimestamp());
+        var name = calls[0].Bucket.Name;
+        var began = gateway.Time.GetTimestamp();
         var declared = calls.SelectMany(call => call.LikelyKeys);
         IEnumerable<ReadOnlyMemory<byte>> found = [];
-        var (needs, waits, isWaiting) = (0L, 0, false);
+        var needs = 0L;
+        var waits = 0;
+        var isWaiting = false;
         // The writers that an MGET meets pass no gate.
         var gate = calls[0].Command is Transaction or ScatterCommand ? null : CopyGates.Of(name, calls[0].LikelyKeys);
         var holds = false;

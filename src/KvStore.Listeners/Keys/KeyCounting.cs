@@ -43,7 +43,8 @@ internal sealed class KeyCounting(IActorRef coordinator, Func<Ring> ring, TimePr
     public async Task<(KeyTotals? Own, List<(BucketName Name, KeyTotals? Tally)> InUse)> WithDatabases(
         BucketName bucket, IEnumerable<BucketName> databases, TimeSpan timeout)
     {
-        var (began, inUse) = (Time.GetTimestamp(), new List<(BucketName, KeyTotals?)>());
+        var began = Time.GetTimestamp();
+        var inUse = new List<(BucketName, KeyTotals?)>();
         var own = await Within(timeout, bucket);
         var latest = own;
         foreach (var database in databases)

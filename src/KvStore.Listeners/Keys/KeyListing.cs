@@ -132,7 +132,8 @@ internal sealed class KeyListing(KeySpaces spaces, Key? pattern = null)
     public async Task<Outcome<IReadOnlyList<Key>>> Some(
         BucketName bucket, CancellationToken cancelled, IReadOnlySet<PartitionId>? among = null)
     {
-        var (ring, found) = (spaces.Ring, (IReadOnlyList<Key>)[]);
+        var ring = spaces.Ring;
+        var found = (IReadOnlyList<Key>)[];
         PartitionId[] partitions = [.. among ?? ring.Partitions];
         var random = spaces.Gateway.Runtime.Random;
         random.Shuffle(partitions);

@@ -33,7 +33,8 @@ internal sealed class KeyMover(KeyValueGateway gateway)
             var held = await transaction.Hold(
                 [PartOf(source, transfer.SourcePart), PartOf(destination, transfer.CheckPart)], isContended: false);
             if (held.Replies is null) return held;
-            var (found, exists) = (held.Replies[0].Items[0], held.Replies[1].Items[0]);
+            var found = held.Replies[0].Items[0];
+            var exists = held.Replies[1].Items[0];
             if (found is Reply.Nothing || (exists != Reply.Zero && !transfer.Replaces)) return PartReplies.Failed(Reply.Zero);
             return found is Reply.Bytes content
                 ? await transaction.Commit([PartOf(destination, transfer.WritePart(content.Value))], [])

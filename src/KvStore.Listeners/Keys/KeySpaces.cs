@@ -79,7 +79,8 @@ internal sealed class KeySpaces(KeyValueGateway gateway, BucketChanges changes, 
     {
         if (name != BucketName.Default)
             return Bucket(name).TryGet(out var bucket, out var problem) ? new Outcome<IKeySpace>(SpaceOf(bucket)) : problem;
-        var (buckets, known) = (ring().Buckets, _default);
+        var buckets = ring().Buckets;
+        var known = _default;
         if (known is null || known.Buckets != buckets) _default = known = new DefaultSpace(buckets, SpaceOf(buckets.Find(name)!));
         return new Outcome<IKeySpace>(known.Space);
     }

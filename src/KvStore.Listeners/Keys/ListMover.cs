@@ -16,7 +16,8 @@ internal sealed class ListMover(KeyValueGateway gateway, Func<Ring> ring, MoveLa
     /// <summary>Reads the element first, so that an empty source costs no write, and both parts are prepared at once.</summary>
     public async Task<Outcome<Reply>> Move(BucketDefinition bucket, ListMove move)
     {
-        var (source, destination) = (KeyOf(bucket, move.Source), KeyOf(bucket, move.Destination));
+        var source = KeyOf(bucket, move.Source);
+        var destination = KeyOf(bucket, move.Destination);
         if (ring().PartitionOf(source) == ring().PartitionOf(destination))
         {
             if (!CrossPartitionRunner.RunsOnePartAsCommand(bucket)) return await lanes.Run(source, move.Whole);

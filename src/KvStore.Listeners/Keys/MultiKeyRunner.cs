@@ -245,7 +245,8 @@ internal sealed class MultiKeyRunner(KeyValueGateway gateway, Func<Ring> ring, K
     /// <summary>Returns the reason why one leader cannot process the keys atomically, or null if it can.</summary>
     private static Problem? Refuses(BucketDefinition bucket, IEnumerable<ReadOnlyMemory<byte>> keys)
     {
-        var (first, count) = (default(Key), 0);
+        var first = default(Key);
+        var count = 0;
         foreach (var name in keys.Distinct(BytesComparer.Instance))
         {
             if (!Key.TryCreate(name, out var key, out _)) return InvalidKey(name);

@@ -12,14 +12,19 @@ internal readonly struct Outcome<T>
     {
     }
 
-    private Outcome(T value, Problem? problem) => (_value, Problem) = (value, problem);
+    private Outcome(T value, Problem? problem)
+    {
+        _value = value;
+        Problem = problem;
+    }
 
     public Problem? Problem { get; }
 
     /// <summary>Returns true with the result, or false with the problem.</summary>
     public bool TryGet([MaybeNullWhen(false)] out T value, [NotNullWhen(false)] out Problem? problem)
     {
-        (value, problem) = (_value, Problem);
+        value = _value;
+        problem = Problem;
         return problem is null;
     }
 

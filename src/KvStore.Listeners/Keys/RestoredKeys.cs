@@ -62,7 +62,8 @@ internal sealed class RestoredKeys(KeySpaces spaces)
                 foreach (var outcome in done.Answer.Span) outcomes.Enqueue((RestoreOutcome)outcome);
                 return null;
             // The keys' current values exceed the read limit of one batch.
-            case ClientProtocol.CommandDone { Failure: CommandFailure.OverBudget } when part.Keys.Length / 2 is > 0 and var half:
+            case ClientProtocol.CommandDone { Failure: CommandFailure.OverBudget } when part.Keys.Length > 1:
+                var half = part.Keys.Length / 2;
                 return await Send(bucket, part with { Keys = part.Keys[..half] }, outcomes, cancelled)
                     ?? await Send(bucket, part with { Keys = part.Keys[half..] }, outcomes, cancelled);
             case var reply:

@@ -34,7 +34,11 @@ internal sealed class ConsoleSession(AuditLog audit, Caller caller, Login login)
             + $"{ConsoleSection.Name}.password if the node has that setting. To use an account, name it in KV_USER.");
     };
 
-    public void Watch(Action changed) => (_watch, _revoked) = (login.WatchRights(changed), login.Revoked.Register(changed));
+    public void Watch(Action changed)
+    {
+        _watch = login.WatchRights(changed);
+        _revoked = login.Revoked.Register(changed);
+    }
 
     public string? WhyClosed() =>
         login.Revoked.IsCancellationRequested ? "This login has been revoked. A running command was stopped. Log in again."

@@ -38,7 +38,8 @@ internal sealed class JournalHandler : CommandHandlerActor
         Receive<Followed>(read =>
         {
             read.Client.Tell(read.Page.Items.Cast<ShownRecord>().Select(LineOf).ToList());
-            (read.Query["after"], read.Query["last"]) = ($"{read.Page.Position}", null);
+            read.Query["after"] = $"{read.Page.Position}";
+            read.Query["last"] = null;
             Follow(read.Command, read.Query, read.Client);
         });
         Receive<ErroredCommandResponse>(error => Sender.Tell(error));
@@ -47,7 +48,8 @@ internal sealed class JournalHandler : CommandHandlerActor
     private static Dictionary<string, string?> QueryOf(Func<string, IEnumerable<string>> given)
     {
         var query = JournalPalette.Arguments.ToDictionary(name => name, name => given(name).LastOrDefault());
-        (query["limit"], query["max_bytes"]) = (PageRows, PayloadBytes);
+        query["limit"] = PageRows;
+        query["max_bytes"] = PayloadBytes;
         return query;
     }
 

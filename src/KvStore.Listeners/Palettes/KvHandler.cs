@@ -88,7 +88,8 @@ internal sealed class KvHandler : CommandHandlerActor
     private void OnKey(
         Command command, string countsAs, Func<string, IEnumerable<string>> given, Func<string, string, Task<string[]>> request)
     {
-        var (key, bucket) = (given("key").Last(), given("bucket").LastOrDefault(BucketName.Default.Value));
+        var key = given("key").Last();
+        var bucket = given("bucket").LastOrDefault(BucketName.Default.Value);
         var role = countsAs == "GET" ? Role.Read : Role.Write;
         var refusal = BucketName.TryCreate(bucket, out var name, out var wrong)
             ? ConsoleAccounts.LoginOf(command).Refusal(Access.ToKey(role, name, Encoding.UTF8.GetBytes(key)).As(countsAs))
@@ -119,7 +120,8 @@ internal sealed class KvHandler : CommandHandlerActor
     private void ShowKey(
         CommandDefinition command, Func<string, IEnumerable<string>> given, Func<byte[]?, string?, string?, Task<IResult>> ask)
     {
-        var (key, hex) = (given("key").LastOrDefault(), given("hex").LastOrDefault());
+        var key = given("key").LastOrDefault();
+        var hex = given("hex").LastOrDefault();
         if (key is null == hex is null)
             Sender.Tell(new ErroredCommandResponse($"'kv {command.Name}' needs a key: -k TEXT, or -x DIGITS. Nothing was done."));
         else Show(() => ask(key is null ? null : Encoding.UTF8.GetBytes(key), hex, given("bucket").LastOrDefault()));

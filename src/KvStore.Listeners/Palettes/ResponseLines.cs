@@ -19,7 +19,7 @@ internal static class ResponseLines
     public static List<CommandResponse> Of(IResult answer, string except = "", string last = "")
     {
         var body = JsonSerializer.SerializeToElement(((IValueHttpResult)answer).Value, JsonSerializerOptions.Web);
-        if (answer is IStatusCodeHttpResult { StatusCode: >= StatusCodes.Status400BadRequest and var status })
+        if (answer is IStatusCodeHttpResult { StatusCode: { } status } && status >= StatusCodes.Status400BadRequest)
             return [ConsoleAccounts.Error(MessageOf(body), isUnknown: status >= StatusCodes.Status500InternalServerError)];
         if (IsUnconfirmed(body)) return [ConsoleAccounts.Error(MessageOf(body), isUnknown: true)];
         var lines = Lines(body, except).Select(line => new CommandResponse(line, final: false));

@@ -11,7 +11,11 @@ internal sealed class CommandName
     /// <summary>The last name with each hash, shared by all connections. A race only creates a name twice.</summary>
     private static readonly CommandName?[] Recent = new CommandName?[256];
 
-    private CommandName(string asSent) => (AsSent, Upper) = (asSent, asSent.ToUpperInvariant());
+    private CommandName(string asSent)
+    {
+        AsSent = asSent;
+        Upper = asSent.ToUpperInvariant();
+    }
 
     public string AsSent { get; }
 

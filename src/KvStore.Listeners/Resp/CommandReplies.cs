@@ -81,7 +81,10 @@ internal sealed class CommandReplies(ConnectionMemory memory, WakeSignal writer,
         lock (_lock)
         {
             if (_held > 0) memory.Change(-_held);
-            (refused, _held, _isClosed, _isWaiting) = (_claims?.ToArray() ?? [], 0, true, false);
+            refused = _claims?.ToArray() ?? [];
+            _held = 0;
+            _isClosed = true;
+            _isWaiting = false;
             _claims?.Clear();
         }
         foreach (var claim in refused) claim.TrySetResult(false);
@@ -97,7 +100,8 @@ internal sealed class CommandReplies(ConnectionMemory memory, WakeSignal writer,
         lock (_lock)
         {
             if (_isClosed) return;
-            (_held, _inTransit) = (_held + kept - taken, _inTransit - taken);
+            _held += kept - taken;
+            _inTransit -= taken;
             memory.Change(kept - taken);
         }
         writer.Set();

@@ -148,7 +148,11 @@ internal sealed class PipelinedCommand(RespPipeline pipeline, string name, RespV
         return true;
     }
 
-    public void Block() => (Duration, _hasBlocked) = (pipeline.Time.GetElapsedTime(StartedAt), true);
+    public void Block()
+    {
+        Duration = pipeline.Time.GetElapsedTime(StartedAt);
+        _hasBlocked = true;
+    }
 
     public void Finish(RespReply reply) => Finish(reply, reply, pipeline.Time.GetTimestamp());
 
@@ -156,7 +160,8 @@ internal sealed class PipelinedCommand(RespPipeline pipeline, string name, RespV
     public RespReply TakeReply()
     {
         (_result as ExceptionDispatchInfo)?.Throw();
-        (var reply, _result) = ((RespReply)_result!, null);
+        var reply = (RespReply)_result!;
+        _result = null;
         return reply;
     }
 

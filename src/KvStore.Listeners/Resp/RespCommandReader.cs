@@ -56,7 +56,8 @@ internal sealed class RespCommandReader(RespLimits limits)
     public bool TryRead(ref ReadOnlySequence<byte> buffer, out RespCommand command)
     {
         command = null!;
-        if (_announced == 0 && TryReadSmall(buffer.FirstSpan, ref command) is > 0 and var length)
+        var length = _announced == 0 ? TryReadSmall(buffer.FirstSpan, ref command) : 0;
+        if (length > 0)
         {
             buffer = buffer.Slice(length);
             return true;
@@ -72,8 +73,12 @@ internal sealed class RespCommandReader(RespLimits limits)
             var isWhole = _announced > 0 || reader.IsNext((byte)'*') ? TakeArray(ref reader) : TakeInline(ref reader);
             buffer = buffer.Slice(reader.Position);
             if (!isWhole) return false;
-            var (arguments, discarded) = (_taken, _discarded);
-            (_taken, _announced, _bytes, _discarded) = ([], 0, 0, 0);
+            var arguments = _taken;
+            var discarded = _discarded;
+            _taken = [];
+            _announced = 0;
+            _bytes = 0;
+            _discarded = 0;
             if (arguments.Count == 0) continue;
             var name = CommandName.Of(arguments[0].Span);
             arguments.RemoveAt(0);
@@ -102,10 +107,12 @@ internal sealed class RespCommandReader(RespLimits limits)
         {
             var length = SmallLength(input, (byte)'$', ref at);
             if (length < 0 || at + length > input.Length || !input[(at + length)..].StartsWith("\r\n"u8)) return 0;
-            (parts[i], at) = ((at, length), at + length + 2);
+            parts[i] = (at, length);
+            at += length + 2;
         }
         var first = count > 1 ? parts[1].Start : at - 2;
-        var (copy, arguments) = (input[first..(at - 2)].ToArray(), new ReadOnlyMemory<byte>[count - 1]);
+        var copy = input[first..(at - 2)].ToArray();
+        var arguments = new ReadOnlyMemory<byte>[count - 1];
         for (var i = 1; i < count; i++) arguments[i - 1] = copy.AsMemory(parts[i].Start - first, parts[i].Length);
         var name = CommandName.Of(input.Slice(parts[0].Start, parts[0].Length));
         command = new RespCommand(name.Upper, arguments) { NameAsSent = name.AsSent };
@@ -117,7 +124,8 @@ internal sealed class RespCommandReader(RespLimits limits)
     private static int SmallLength(ReadOnlySpan<byte> input, byte marker, ref int at)
     {
         if (at >= input.Length || input[at] != marker) return -1;
-        var (length, end) = (0, at + 1);
+        var length = 0;
+        var end = at + 1;
         for (; end < input.Length && end <= at + 4 && char.IsAsciiDigit((char)input[end]); end++)
             length = (10 * length) + input[end] - '0';
         if (end == at + 1 || !input[end..].StartsWith("\r\n"u8)) return -1;

@@ -43,7 +43,8 @@ internal sealed class RespConnectionHandler(RespListener listener, RespLimits li
     public override async Task OnConnectedAsync(ConnectionContext connection)
     {
         var output = connection.Transport.Output;
-        var (peer, local) = (connection.RemoteEndPoint?.ToString() ?? "?", connection.LocalEndPoint as IPEndPoint);
+        var peer = connection.RemoteEndPoint?.ToString() ?? "?";
+        var local = connection.LocalEndPoint as IPEndPoint;
         var socket = connection.Features.Get<IConnectionSocketFeature>()?.Socket;
         if (listener.Connections.TryEnter(peer, local, socket?.Handle ?? -1, Abort) is not { } session)
         {

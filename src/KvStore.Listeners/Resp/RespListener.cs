@@ -27,7 +27,9 @@ internal sealed class RespListener
         KeySpaces spaces, RespConnections connections, RespAccounts accounts,
         Func<IReadOnlyList<(string Name, string Value)>> facts)
     {
-        (Spaces, Connections, Accounts) = (spaces, connections, accounts);
+        Spaces = spaces;
+        Connections = connections;
+        Accounts = accounts;
         var keys = new KeyAccess(spaces);
         var scripting = new ScriptingCommands(keys);
         var failover = new FailoverCommands(this);

@@ -156,7 +156,11 @@ internal sealed class RespPipeline(
             return Answer(info?.Name ?? "unknown", statistics, reply, closed);
 
         var toExecute = open is not null && command.Name == "EXEC" ? open : null;
-        if (toExecute is not null) (session.Transaction, argumentBytes) = (null, toExecute.Bytes);
+        if (toExecute is not null)
+        {
+            session.Transaction = null;
+            argumentBytes = toExecute.Bytes;
+        }
         var keys = toExecute?.Commands.Count ?? info!.Keys.CountOf(command.Arguments.Count);
         var slots = toExecute is null ? SlotsOf(info!, command.Arguments) : SlotsOf(toExecute);
         var bytes = ConnectionMemory.ReservationFor(argumentBytes, keys);
@@ -275,7 +279,9 @@ internal sealed class RespPipeline(
     /// <summary>Starts a command whose memory is reserved.</summary>
     private ValueTask<bool> Start(in Admitted admitted, long timestamp, CancellationToken closed)
     {
-        var (command, info, argumentBytes) = (admitted.Command, admitted.Info, admitted.ArgumentBytes);
+        var command = admitted.Command;
+        var info = admitted.Info;
+        var argumentBytes = admitted.ArgumentBytes;
         memory.ChangeSlots(admitted.Slots);
         var next = new PipelinedCommand(this, info.Name, session.Version, timestamp)
         {
@@ -339,7 +345,8 @@ internal sealed class RespPipeline(
         await Queued.AddForReader(command, info, request, overlaps: false).WaitAsync(request.Cancelled);
         var result = await info.Execute(request);
         // The reply to HELLO is in the version that it has selected.
-        (command.Version, command.IsSilent) = (session.Version, session.ReplyMode != ReplyMode.On);
+        command.Version = session.Version;
+        command.IsSilent = session.ReplyMode != ReplyMode.On;
         Enqueue(command).Finish(result.Reply);
         return !result.CloseAfter;
     }
@@ -361,13 +368,19 @@ internal sealed class RespPipeline(
         var command = NextToWrite;
         if (command is not { IsFinished: true, IsSilent: false }) return 0;
         var buffer = output.GetSpan();
-        var (now, length, count, bytes) = (Time.GetTimestamp(), 0, 0, 0L);
-        while (command is not null && command.IsFinished && !command.IsSilent && _pushes.Bytes == 0 && command.Result is { } reply
-            && RespWriter.TryWriteScalar(buffer[length..], reply, command.Version) is > 0 and var written)
+        var now = Time.GetTimestamp();
+        var length = 0;
+        var count = 0;
+        var bytes = 0L;
+        while (command is { IsFinished: true, IsSilent: false } && _pushes.Bytes == 0 && command.Result is { } reply)
         {
+            var written = RespWriter.TryWriteScalar(buffer[length..], reply, command.Version);
+            if (written <= 0) break;
             RetryCodes.OnReply();
             OnWritten(command, command.TakeReply(), now);
-            (length, count, bytes) = (length + written, count + 1, bytes + command.NodeBytes);
+            length += written;
+            count++;
+            bytes += command.NodeBytes;
             command = command.Next;
         }
         output.Advance(length);
@@ -549,7 +562,8 @@ internal sealed class RespPipeline(
     {
         memory.Change(bytes - command.NodeBytes);
         memory.ChangeSlots(-command.Slots);
-        (command.NodeBytes, command.Slots) = (bytes, 0);
+        command.NodeBytes = bytes;
+        command.Slots = 0;
     }
 
     private PipelinedCommand Enqueue(PipelinedCommand command)

@@ -203,7 +203,11 @@ internal sealed class RespSession(
     /// <summary>Releases what the connection holds, once it has ended.</summary>
     public void End()
     {
-        lock (_lock) (_hasEnded, _isClosing) = (true, true);
+        lock (_lock)
+        {
+            _hasEnded = true;
+            _isClosing = true;
+        }
         Pushes?.Close();
         Login.StopWatching();
         RunCleanups();
@@ -231,7 +235,11 @@ internal sealed class RespSession(
     private void RunCleanups()
     {
         List<Action>? cleanups;
-        lock (_lock) (cleanups, _cleanups) = (_cleanups, null);
+        lock (_lock)
+        {
+            cleanups = _cleanups;
+            _cleanups = null;
+        }
         foreach (var cleanup in cleanups ?? [])
         {
             try

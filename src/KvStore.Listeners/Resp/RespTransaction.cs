@@ -55,7 +55,8 @@ internal sealed class RespTransaction
         if (refused is null && command.Name is "EXEC" or "DISCARD" or "MULTI" or "WATCH" or "QUIT" or "RESET") return null;
         refused ??= Unfit(info!, command, database) ?? Keep(info!, command);
         if (refused is null) return Queued;
-        (IsSpoiled, Bytes) = (true, 0);
+        IsSpoiled = true;
+        Bytes = 0;
         Commands.Clear();
         return refused;
     }

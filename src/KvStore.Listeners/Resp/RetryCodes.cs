@@ -45,7 +45,11 @@ internal sealed class RetryCodes(RespSession session)
     }
 
     /// <summary>Reports that the next reply is about to be written.</summary>
-    public void OnReply() => (_isPreceded, _answered) = (IsFollowed, _answered + 1);
+    public void OnReply()
+    {
+        _isPreceded = IsFollowed;
+        _answered++;
+    }
 
     /// <summary>Returns the error to send as the next reply, in place of one for which <see cref="RepeatsPipeline"/>.</summary>
     public async ValueTask<RespReply.Error> Choose(PipelinedCommand command, RespReply.Error error, CancellationToken closed)

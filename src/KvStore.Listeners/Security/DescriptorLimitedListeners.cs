@@ -32,7 +32,8 @@ internal sealed partial class DescriptorLimitedListeners(
 
     private async ValueTask Refuse(ConnectionContext connection, ReadOnlyMemory<byte> words)
     {
-        var (time, before) = (ListenerRuntime.Machine.Time, Interlocked.Read(ref _loggedAt));
+        var time = ListenerRuntime.Machine.Time;
+        var before = Interlocked.Read(ref _loggedAt);
         var isTimeToLog = before == 0 || time.GetElapsedTime(before) > Silence;
         if (isTimeToLog && Interlocked.CompareExchange(ref _loggedAt, time.GetTimestamp(), before) == before)
             LogRefusal(log, descriptors.FirstReserved, descriptors.Most);

@@ -75,7 +75,8 @@ internal sealed class ListenerTls : IDisposable
 
     private SslServerAuthenticationOptions OptionsFor(ConnectionContext connection)
     {
-        var (version, (settings, keys)) = (_trusted.Version, _state);
+        var version = _trusted.Version;
+        var (settings, keys) = _state;
         var asks = settings.AsksClients || settings.AcceptsClients;
         return new SslServerAuthenticationOptions
         {

@@ -26,7 +26,8 @@ internal sealed class SecurityWatchActor : ReceiveActor
 
     public SecurityWatchActor(ListenerSettings listeners, Func<TlsSettings?> tls)
     {
-        (_listeners, _tls) = (listeners, tls);
+        _listeners = listeners;
+        _tls = tls;
         Receive<LogExposed>(_ => OnLogExposed());
         Receive<LookAtTime>(_ => OnLookAtTime());
     }

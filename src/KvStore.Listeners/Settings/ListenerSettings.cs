@@ -165,7 +165,8 @@ internal sealed record ListenerSettings(RespListenerSettings Resp, HttpListenerS
     private static RespListenerSettings WithClusterPort(SettingsReader reader, RespListenerSettings resp)
     {
         const string section = $"{Section}.resp.cluster";
-        var (port, outside) = (reader.Int($"{section}.port", 0, IPEndPoint.MaxPort), Public(reader, section));
+        var port = reader.Int($"{section}.port", 0, IPEndPoint.MaxPort);
+        var outside = Public(reader, section);
         return reader.Flag($"{section}.enabled")
             ? resp with
             {

@@ -28,7 +28,9 @@ internal sealed class ClusterView
 
     public ClusterView(KvNode node, Playground? playground)
     {
-        (_node, _playground, _sites) = (node, playground, new SiteView(node));
+        _node = node;
+        _playground = playground;
+        _sites = new SiteView(node);
         _reports = new ReportCache(Ask, ListenerRuntime.Machine.Time);
         _clock = NodeClock.Get(node.Disk.ActorSystem);
         _history = new ClusterHistory($"{node.Settings.Id}.{node.Disk.Data.StartNumber}", () => _clock.Now);
@@ -44,7 +46,8 @@ internal sealed class ClusterView
         await _reports.Refresh(_node.Ring.Members.Select(member => member.Id), looked);
         RecordEvents();
         var ring = _node.Ring;
-        var (rights, safety) = (login.Rights, _node.Safety);
+        var rights = login.Rights;
+        var safety = _node.Safety;
         var playground = rights.Allows(Access.Of(Role.Admin)) ? _playground : null;
         return WebUiResponses.Of(new
         {

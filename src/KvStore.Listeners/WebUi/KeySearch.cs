@@ -28,7 +28,9 @@ internal static class KeySearch
             || from > ScanPosition.MaxValue)
             return Wrong("The parameter from must be 0, or the 'next' value of the previous response.");
 
-        var (listing, keys, began) = (new KeyListing(spaces), new List<Key>(), spaces.Gateway.Time.GetTimestamp());
+        var listing = new KeyListing(spaces);
+        var keys = new List<Key>();
+        var began = spaces.Gateway.Time.GetTimestamp();
         var isFiltered = pattern.Length > 0 || !access.Login.Rights.Keys.IsAll;
         ScanPosition? next = new ScanPosition(from);
         while (next is { } position && keys.Count < Enough && spaces.Gateway.Time.GetElapsedTime(began) < Longest)

@@ -55,15 +55,26 @@ internal sealed class ReportCache(Func<NodeId, Task<object?>> ask, TimeProvider 
 
     private async Task Ask(Entry entry)
     {
-        (entry.IsOpen, entry.AskedAt) = (true, time.GetTimestamp());
+        entry.IsOpen = true;
+        entry.AskedAt = time.GetTimestamp();
         try
         {
             var report = await ask(entry.Node);
-            lock (_gate) (entry.Report, entry.IsSilent, entry.IsOpen) = (report, false, false);
+            lock (_gate)
+            {
+                entry.Report = report;
+                entry.IsSilent = false;
+                entry.IsOpen = false;
+            }
         }
         catch (TimeoutException)
         {
-            lock (_gate) (entry.Report, entry.IsSilent, entry.IsOpen) = (null, true, false);
+            lock (_gate)
+            {
+                entry.Report = null;
+                entry.IsSilent = true;
+                entry.IsOpen = false;
+            }
         }
     }
 

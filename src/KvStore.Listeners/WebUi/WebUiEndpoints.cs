@@ -60,7 +60,8 @@ internal static class WebUiEndpoints
 
     private static Task Meet(HttpContext context, RequestDelegate next)
     {
-        var (request, headers) = (context.Request, context.Response.Headers);
+        var request = context.Request;
+        var headers = context.Response.Headers;
         if (request.Path == "/" && IsPerson(request)) return Results.Redirect($"{Root}/").ExecuteAsync(context);
         if (!request.Path.StartsWithSegments(Root, StringComparison.OrdinalIgnoreCase)) return next(context);
         headers.ContentSecurityPolicy = Policy;

@@ -18,7 +18,8 @@ internal sealed class Discovery
 
     private Discovery(ActorSystem system, NodeSettings settings, ISurvey survey)
     {
-        (_system, _settings) = (system, settings);
+        _system = system;
+        _settings = settings;
         _actor = survey.Start(FormationActor.Props(this, settings.Cluster, survey));
         if (settings.Cluster.InitialNodes > 0) InProcessNode.Of(system).Peers = () => Members;
     }

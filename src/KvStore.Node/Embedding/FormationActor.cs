@@ -38,7 +38,9 @@ internal sealed class FormationActor : ReceiveActor, IWithTimers
 
     public FormationActor(Discovery host, ClusterSettings settings, ISurvey survey)
     {
-        (_host, _settings, _survey) = (host, settings, survey);
+        _host = host;
+        _settings = settings;
+        _survey = survey;
         Receive<Begin>(OnBegin);
         Receive<NextRound>(_ => Query());
         Receive<RoundEnded>(round => OnRound(round.Found));
@@ -59,7 +61,8 @@ internal sealed class FormationActor : ReceiveActor, IWithTimers
 
     private void OnBegin(Begin node)
     {
-        (_node, _knowsOfCluster) = (node, node.HadCluster);
+        _node = node;
+        _knowsOfCluster = node.HadCluster;
         if (node.RingOf is not null) _formation = new Formation(node.Self, _settings.InitialNodes, _survey.SettleRounds);
         Query();
     }
@@ -88,7 +91,8 @@ internal sealed class FormationActor : ReceiveActor, IWithTimers
     private Func<Address, bool>? Skipped()
     {
         if (OwnRing is not { } ring) return _ => false;
-        var (peers, own) = (_running!.Node.Peers, _running.Node.Network.Self);
+        var peers = _running!.Node.Peers;
+        var own = _running.Node.Network.Self;
         var isSearching = ring.Members.Any(member => peers.Find(member.Id) is { IsSettled: false });
         // A seed that is no member may start empty, and must hear of this cluster before it founds another.
         if (!isSearching && (_settings is not { InitialNodes: > 0, Seeds.Count: > 0 } || _rounds % RoundsPerPatrol != 0))

@@ -40,7 +40,11 @@ public sealed class KvProjection
         if (journal is null || journal != (options.JournalPluginId ?? journal))
             throw new ConfigurationException(
                 $"Projection '{name}' needs a journal of KvStore. Add one, and set JournalPluginId unless it is the default.");
-        (_system, Name, _handler, Options, JournalId) = (system, name, handler, options, journal);
+        _system = system;
+        Name = name;
+        _handler = handler;
+        Options = options;
+        JournalId = journal;
         Index = options.Tag is null ? JournalKeys.AllEvents : JournalKeys.Tag(JournalStore.NameOf(options.Tag, "tag"));
         Journal = JournalStore.Of(system, journal);
         Store = new ProjectionStore(Journal.Client, bucket, options);
@@ -133,11 +137,15 @@ public sealed class KvProjection
         await reader.AwaitIndex(Index);
         var position = await Store.Position(cancelled);
         var problem = await Store.Problem(cancelled) ?? await ReadDefect(journal, position, cancelled);
-        var (after, last, lag) = (position.Offset, long.MaxValue, 0);
+        var after = position.Offset;
+        var last = long.MaxValue;
+        var lag = 0;
         while (after < last && lag < MaxLag)
         {
             var page = await reader.Entries(Index, after);
-            (after, last, lag) = (page.Reached, page.LastOffset, lag + page.Entries.Count);
+            after = page.Reached;
+            last = page.LastOffset;
+            lag += page.Entries.Count;
         }
         // The runner has yet to find out whether it has missed deleted events.
         var hasUncheckedOffsets = position.CheckedTo is not null && position.Passed < last;

@@ -129,7 +129,8 @@ internal sealed class ProjectionRunner(
         await _store.AwaitNewKeys(position, stopping);
         ClientTelemetry.IsPolling = false;
         using var span = Spans.StartActivity($"project {projection.Name}", ActivityKind.Consumer);
-        var (client, last) = (projection.Journal.Client, _page.Peek());
+        var client = projection.Journal.Client;
+        var last = _page.Peek();
         try
         {
             return await _store.Commit(position, Handle, stopping);

@@ -47,7 +47,8 @@ internal sealed class ProjectionStore(KvClient client, BucketName bucket, KvProj
     public async Task<ProjectionPosition?> Commit(
         ProjectionPosition expected, Func<ProjectionTransaction, Task<ProjectionPosition>> body, CancellationToken cancelled)
     {
-        var (positions, next) = (KeysOf<ProjectionPosition>(serializer: null), default(ProjectionPosition));
+        var positions = KeysOf<ProjectionPosition>(serializer: null);
+        var next = default(ProjectionPosition);
         var transaction = new BucketTransaction<byte[]>(KeysOf<byte[]>(serializer: null), repairs: false, cancelled);
         return await transaction.Run(Run) ? next : null;
 

@@ -30,8 +30,11 @@ public sealed class KvReadJournal :
     private readonly JournalStore _store;
     private readonly EventAdapters _adapters;
 
-    internal KvReadJournal(ActorSystem system, string writePlugin) => (_store, _adapters) =
-        (JournalStore.Of(system, writePlugin), Akka.Persistence.Persistence.Instance.Apply(system).AdaptersFor(writePlugin));
+    internal KvReadJournal(ActorSystem system, string writePlugin)
+    {
+        _store = JournalStore.Of(system, writePlugin);
+        _adapters = Akka.Persistence.Persistence.Instance.Apply(system).AdaptersFor(writePlugin);
+    }
 
     /// <inheritdoc/>
     public Source<string, NotUsed> PersistenceIds() => Ids(isLive: true);
@@ -98,7 +101,8 @@ public sealed class KvReadJournal :
     /// <summary>Returns the events that the adapters make of a stored one.</summary>
     internal List<EventEnvelope> EnvelopesOf(FoundEvent found)
     {
-        var (id, tags) = (TextOf(found.Id), Array.ConvertAll(found.Event.Tags, TextOf));
+        var id = TextOf(found.Id);
+        var tags = Array.ConvertAll(found.Event.Tags, TextOf);
         try
         {
             var stored = _store.Serializer.ToEvent(id, found.Event);

@@ -21,7 +21,9 @@ internal sealed class OpenJournal
     public OpenJournal(JournalStore store, JournalLayout layout, ClusterId cluster, RingEpoch bucketEpoch)
     {
         Identity = new JournalIdentity($"{cluster}", $"{bucketEpoch}");
-        (Store, Layout, _bucketEpoch) = (store, layout, bucketEpoch);
+        Store = store;
+        Layout = layout;
+        _bucketEpoch = bucketEpoch;
         Reader = new JournalReader(store.Bucket, layout, request => Send(request));
         var waves = new AppendWaves(store.Client.Timers);
         _queues = [.. Enumerable.Range(0, layout.Slices).Select(slice => new SliceQueue(this, Slice(slice), waves))];
@@ -45,7 +47,8 @@ internal sealed class OpenJournal
     /// <exception cref="KvException">There was none by the deadline, which is by default the timeout from now.</exception>
     public async Task<ReadOnlyMemory<byte>> Send(SortedRequest request, TimeSpan? deadline = null)
     {
-        var (until, mayBeApplied) = (deadline ?? Client.Now + Store.Timeout, false);
+        var until = deadline ?? Client.Now + Store.Timeout;
+        var mayBeApplied = false;
         request = request with { BucketEpoch = _bucketEpoch };
         while (true)
         {
@@ -170,7 +173,8 @@ internal sealed class OpenJournal
     /// </summary>
     public async Task<RemoveSnapshots?> SnapshotRemoval(Key id, SnapshotCriteria criteria)
     {
-        var (found, end) = (new List<SnapshotHeader>(), (ulong)criteria.MaxSequenceNr + 1);
+        var found = new List<SnapshotHeader>();
+        var end = (ulong)criteria.MaxSequenceNr + 1;
         for (var next = (ulong)criteria.MinSequenceNr; next < end;)
         {
             var request = new ReadRange(
@@ -183,7 +187,8 @@ internal sealed class OpenJournal
         }
         found = found.FindAll(criteria.Matches);
         if (found.Count == 0) return null;
-        var (number, time) = (found.Max(header => header.SequenceNr), found.Max(header => header.Timestamp));
+        var number = found.Max(header => header.SequenceNr);
+        var time = found.Max(header => header.Timestamp);
         var bounded = criteria with { MaxSequenceNr = number, MaxTimestamp = time };
         return new RemoveSnapshots(SliceOf(id), id, bounded) { Fence = await Fence() };
     }

@@ -79,7 +79,8 @@ internal sealed class SliceQueue(OpenJournal journal, BucketKey slice, AppendWav
 
     private List<Pending> Take()
     {
-        var (batch, cost) = (new List<Pending>(), 0L);
+        var batch = new List<Pending>();
+        var cost = 0L;
         lock (_waiting)
         {
             while (cost < RequestCost && batch.Count < SortedRequest.MaxRows && _waiting.TryDequeue(out var next))

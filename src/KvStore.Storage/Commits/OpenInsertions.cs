@@ -22,7 +22,8 @@ internal sealed class OpenInsertions(StoreHealth health)
             _parts.Enqueue(part);
             part.OnLogged(table, first);
             Update();
-            (index, offset) = (part.Index + part.Count, part.Offset + part.Bytes);
+            index = part.Index + part.Count;
+            offset = part.Offset + part.Bytes;
         }
 
         table.AddBatch(first + (ulong)index, batch.Operations[offset..]);

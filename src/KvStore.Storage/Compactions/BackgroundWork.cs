@@ -223,7 +223,8 @@ internal sealed class BackgroundWork(
         {
             if (_manual || context.Closing || _claims.Count > 0)
                 return false;
-            (_manual, running) = (true, _begun.ToArray());
+            _manual = true;
+            running = _begun.ToArray();
         }
 
         try
@@ -448,7 +449,8 @@ internal sealed class BackgroundWork(
         Compaction? step = _full.NextStep(catalog.Current, _budget);
         if (step is null && _erasesAfterFull && !_full.IsAbandoned)
         {
-            (_erasesAfterFull, _erasing) = (false, true);
+            _erasesAfterFull = false;
+            _erasing = true;
             context.Scheduler.Enqueue(JobLane.Flush, EraseRemnants);
         }
 

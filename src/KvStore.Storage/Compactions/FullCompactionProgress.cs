@@ -27,7 +27,13 @@ internal sealed class FullCompactionProgress
         IsRequested ? tables.All.Sum(table => table.FileSize) : _running?.RemainingBytes(tables);
 
     /// <summary>Supersedes one that is running. The outcome of its last step no longer counts.</summary>
-    internal void Request() => (IsRequested, IsAbandoned, _running, _step) = (true, false, null, null);
+    internal void Request()
+    {
+        IsRequested = true;
+        IsAbandoned = false;
+        _running = null;
+        _step = null;
+    }
 
     internal void Begin(FullCompaction full)
     {
@@ -63,7 +69,12 @@ internal sealed class FullCompactionProgress
     internal void Abandon()
     {
         if (IsRequested || IsRunning)
-            (IsRequested, IsAbandoned, _running, _step) = (false, true, null, null);
+        {
+            IsRequested = false;
+            IsAbandoned = true;
+            _running = null;
+            _step = null;
+        }
     }
 
     /// <summary>A pass that has freed space is repeated, for the tables that had no room in it.</summary>

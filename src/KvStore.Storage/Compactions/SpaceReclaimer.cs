@@ -42,7 +42,8 @@ internal sealed class SpaceReclaimer(
         {
             if (context.Closing || context.Health.Failure is not null)
                 return;
-            (written, _writtenBytes) = (context.Counters.WrittenBytes - _writtenBytes, context.Counters.WrittenBytes);
+            written = context.Counters.WrittenBytes - _writtenBytes;
+            _writtenBytes = context.Counters.WrittenBytes;
             isRunning = background.FullRemainingBytes is not null;
             wasAbandoned = background.IsFullAbandoned;
             isShort = background.IsShortOfSpace;

@@ -45,13 +45,17 @@ internal sealed class WriteBurst(EngineOptions options)
                 return false;
             if ((!isOn || tables.BytesOf(0) >= options.LevelBaseBytes) && !down.All.Any(table => busy.Contains(table.Number)))
             {
-                (due, _hasMerged) = (down with { Kind = CompactionKind.Merge }, false);
+                due = down with { Kind = CompactionKind.Merge };
+                _hasMerged = false;
                 return true;
             }
         }
 
         if (level0.Length >= MaxTables && newest.Length > 2)
-            (due, _hasMerged) = (CompactionPicker.Build(tables, 0, 0, OfSimilarSize(newest)) with { IsShortLived = true }, true);
+        {
+            due = CompactionPicker.Build(tables, 0, 0, OfSimilarSize(newest)) with { IsShortLived = true };
+            _hasMerged = true;
+        }
         return true;
     }
 

@@ -81,7 +81,9 @@ internal sealed class TableIngestion(
     {
         lock (_gate)
         {
-            (TableInfo? unused, _table, _isFinished) = (_table, null, true);
+            TableInfo? unused = _table;
+            _table = null;
+            _isFinished = true;
             writing.Dispose();
             if (unused is not null)
                 context.DeleteUnlisted(FileNames.Table(unused.Number));

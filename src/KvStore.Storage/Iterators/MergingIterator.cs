@@ -91,7 +91,8 @@ public sealed class MergingIterator : InternalIterator
 
     private void TurnForward()
     {
-        (InternalIterator current, int ordinal) = (_heap[0].Iterator, _heap[0].Ordinal);
+        InternalIterator current = _heap[0].Iterator;
+        int ordinal = _heap[0].Ordinal;
         ReadOnlySpan<byte> key = CopyTurnKey(current);
         for (int i = 0; i < _children.Length; i++)
         {
@@ -108,7 +109,8 @@ public sealed class MergingIterator : InternalIterator
 
     private void TurnBackward()
     {
-        (InternalIterator current, int ordinal) = (_heap[0].Iterator, _heap[0].Ordinal);
+        InternalIterator current = _heap[0].Iterator;
+        int ordinal = _heap[0].Ordinal;
         ReadOnlySpan<byte> key = CopyTurnKey(current);
         for (int i = 0; i < _children.Length; i++)
         {

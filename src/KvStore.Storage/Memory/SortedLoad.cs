@@ -133,7 +133,12 @@ internal sealed unsafe class SortedLoad : IDisposable
     {
         int start = 0;
         foreach (ref int count in counts)
-            (count, start) = (start, start + count);
+        {
+            int end = start + count;
+            count = start;
+            start = end;
+        }
+
         for (int i = 0; i < Count; i++)
             to[counts[(byte)(from[i].Digits >> shift)]++] = from[i];
     }

@@ -65,7 +65,8 @@ internal static unsafe class TableSalvage
             List<(byte[] Key, byte[] Value)>? entries = TableBlocks.TryRead(file, location);
             byte[] last = entries?[^1].Key ?? info.Largest;
             index.Add(InternalKey.UserKey(last), InternalKey.Trailer(last), encoded.AsSpan(0, location.Write(encoded)));
-            (offset, left) = (location.End, entries is null ? 0 : left - entries.Count);
+            offset = location.End;
+            left = entries is null ? 0 : left - entries.Count;
         }
 
         byte[] padded = [.. index.Finish(), .. new byte[TableFormat.BlockPadding]];

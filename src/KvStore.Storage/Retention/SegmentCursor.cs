@@ -24,7 +24,8 @@ internal sealed class SegmentCursor(IRandomAccessFile file, FileNumber number, l
     internal bool TryRead(out ulong first, out int count, out ReadOnlySpan<byte> operations)
     {
         const int headers = CommitLogFormat.RecordHeaderSize + CommitLogFormat.BatchHeaderSize;
-        (first, count) = (0, 0);
+        first = 0;
+        count = 0;
         operations = default;
         ReadOnlySpan<byte> record = Peek(headers);
         if (record.IsEmpty || BinaryPrimitives.ReadUInt32LittleEndian(record[4..]) != CommitLogFormat.Marker(number))
@@ -58,7 +59,8 @@ internal sealed class SegmentCursor(IRandomAccessFile file, FileNumber number, l
                 _window = larger;
             }
 
-            (_start, _length) = (Offset, file.Read(Offset, _window));
+            _length = file.Read(Offset, _window);
+            _start = Offset;
         }
 
         return Offset + bytes > _start + _length ? default : _window.AsSpan((int)(Offset - _start), (int)bytes);

@@ -50,7 +50,8 @@ internal sealed class IndexBuilder(int partitionSize)
                 continue;
             BlockLocation partition = WriteEntries(output, entries[first..(i + 1)], PartitionRestartInterval);
             root.Add(KeyOf(entries[i]), entries[i].Trailer, partition);
-            (first, bytes) = (i + 1, 0);
+            first = i + 1;
+            bytes = 0;
         }
         return (root.WriteEntries(output, CollectionsMarshal.AsSpan(root._entries), RootRestartInterval), 2);
     }

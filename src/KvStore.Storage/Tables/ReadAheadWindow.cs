@@ -62,7 +62,8 @@ internal sealed unsafe class ReadAheadWindow(TableFile file) : IDisposable
         }
         _length = 0;
         file.ReadExactly(location.Offset, new Span<byte>(_memory, wanted));
-        (_from, _length) = (location.Offset, wanted);
+        _from = location.Offset;
+        _length = wanted;
     }
 
     private void ReleaseDecompressed()

@@ -34,13 +34,25 @@ internal static unsafe class UserKeyHash
         int rest = (int)(last - key);
         ulong low, high;
         if (rest >= 8)
-            (low, high) = (Word(key), Word(last - 8));
+        {
+            low = Word(key);
+            high = Word(last - 8);
+        }
         else if (rest >= 4)
-            (low, high) = (HalfWord(key), HalfWord(last - 4));
+        {
+            low = HalfWord(key);
+            high = HalfWord(last - 4);
+        }
         else if (rest > 0)
-            (low, high) = (key[0] | ((ulong)key[rest >> 1] << 8) | ((ulong)last[-1] << 16), 0);
+        {
+            low = key[0] | ((ulong)key[rest >> 1] << 8) | ((ulong)last[-1] << 16);
+            high = 0;
+        }
         else
-            (low, high) = (0, 0);
+        {
+            low = 0;
+            high = 0;
+        }
 
         return Fold(Fold(low ^ Seed1, high ^ state) ^ Seed2, state ^ Seed1);
     }

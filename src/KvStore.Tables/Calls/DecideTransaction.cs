@@ -28,7 +28,8 @@ internal sealed record DecideTransaction(
 
     protected override LogResult Change(TableBatch tables)
     {
-        var (ledger, fragment) = (new Ledger(tables), tables.FragmentOf(Own.Table));
+        var ledger = new Ledger(tables);
+        var fragment = tables.FragmentOf(Own.Table);
         if (Token is not null && ledger.IsCommitted(Token)) return Reply(CallOutcome.Repeated);
         if (Token is not null && ledger.IsCanceled(Token, Own.Transaction)) return Reply(CallOutcome.Aborted);
         if (Own.Evaluate(fragment, out var result, out var actions) is { } refusal) return Reply(refusal);
@@ -71,7 +72,8 @@ internal sealed record DecideTransaction(
     /// <summary>Actions that do not fit into the batch are committed like those of other fragments.</summary>
     private void Apply(Fragment fragment, List<EvaluatedAction> actions)
     {
-        var (batch, rest) = (fragment.Tables.Batch, new List<EvaluatedAction>());
+        var batch = fragment.Tables.Batch;
+        var rest = new List<EvaluatedAction>();
         foreach (var action in actions)
         {
             if (batch.Bytes < batch.Options.BatchBytes) fragment.Replace(action.Position, action.Before, action.After);

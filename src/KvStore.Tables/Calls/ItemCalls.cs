@@ -50,7 +50,8 @@ internal sealed record WriteItem(ulong Table, ulong SchemaVersion, ItemWrite Req
         var position = Positions.OfItem(Table, key);
         if (Intents.FindConflict(fragment, position) is not null) return Reply(CallOutcome.Conflict);
 
-        var (before, reply) = (fragment.Find(position), BeginReply());
+        var before = fragment.Find(position);
+        var reply = BeginReply();
         Request.Apply(fragment.Schema, before, out var after).Write(reply);
         var marks = fragment.Replace(position, before, after);
         tables.Batch.Charge(reply.Written.Length);

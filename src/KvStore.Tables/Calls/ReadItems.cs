@@ -43,7 +43,8 @@ internal sealed record ReadItems(ulong Table, IReadOnlyList<byte[]> Positions, l
             refusal.List(conflicts, static (fields, conflict) => fields.Flag(conflict));
             return Reply(refusal.Written);
         }
-        var (items, bytes) = (new List<Item?>(), 0L);
+        var items = new List<Item?>();
+        var bytes = 0L;
         foreach (var position in Since is null ? Positions : [])
         {
             items.Add(fragment.Find(position));

@@ -77,7 +77,9 @@ internal sealed record ReadShard(ShardId Shard, long From, int Limit) : TableCal
 
     protected override LogResult Run(TableBatch tables, in CallIdentity call)
     {
-        var (shard, records, bytes) = (new StreamShard(tables, Shard), new List<ReadOnlyMemory<byte>>(), 0);
+        var shard = new StreamShard(tables, Shard);
+        var records = new List<ReadOnlyMemory<byte>>();
+        var bytes = 0;
         for (var number = Math.Max(From, shard.First); number < shard.Next && records.Count < Limit; number++)
         {
             var record = shard.Read(number).Record;

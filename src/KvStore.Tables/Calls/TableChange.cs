@@ -156,7 +156,8 @@ internal sealed record WriteIndexEntries(ulong Table, IReadOnlyList<IndexEntryWr
 
     public static WriteIndexEntries ReadFields(ref FieldReader reader)
     {
-        var (table, writes) = (reader.Number(), new IndexEntryWrite[reader.Items()]);
+        var table = reader.Number();
+        var writes = new IndexEntryWrite[reader.Items()];
         for (var i = 0; i < writes.Length; i++)
             writes[i] = new IndexEntryWrite((uint)reader.Count(uint.MaxValue), reader.Bytes().ToArray(), reader.Bytes());
         return new WriteIndexEntries(table, writes);

@@ -69,7 +69,8 @@ internal sealed class CatalogueRepair(TableBatch tables, PartitionBitmap awaited
             tables.Batch.SweepAt(tables.ScheduleTime + PauseMilliseconds);
             return;
         }
-        var (rest, left) = (tables.Keys.Entries with { Begin = tables.Keys.Entry(nextTable) }, StepTables);
+        var rest = tables.Keys.Entries with { Begin = tables.Keys.Entry(nextTable) };
+        var left = StepTables;
         foreach (var (key, _) in tables.Rows.Scan(rest).Take(StepTables + 1).ToList())
         {
             var id = RowKeys.ReadNumber(key, key.Length - sizeof(ulong));
@@ -129,7 +130,8 @@ internal sealed class CatalogueRepair(TableBatch tables, PartitionBitmap awaited
     private void Renew(CatalogueEntry entry)
     {
         var table = WithoutStream(entry.Table);
-        var (indexes, lastId) = (new List<IndexDefinition>(), table.LastIndexId + Margin);
+        var indexes = new List<IndexDefinition>();
+        var lastId = table.LastIndexId + Margin;
         foreach (var index in table.Indexes)
         {
             var isRebuilt = index is { IsGlobal: true, Status: not IndexStatus.Deleting };

@@ -20,7 +20,8 @@ internal static class DefinitionChanges
     /// <summary>Keys, projections and local indexes cannot change.</summary>
     public static TableDefinition Updated(TableDefinition current, TableDefinition requested)
     {
-        var (indexes, lastId) = (new List<IndexDefinition>(), current.LastIndexId);
+        var indexes = new List<IndexDefinition>();
+        var lastId = current.LastIndexId;
         foreach (var index in current.Indexes)
         {
             var wanted = requested.Indexes.FirstOrDefault(one => one.Id == index.Id);

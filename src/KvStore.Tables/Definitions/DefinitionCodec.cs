@@ -90,7 +90,8 @@ internal static class DefinitionCodec
 
     private static KeySchema ReadKey(ref FieldReader reader)
     {
-        var (partition, sort) = (reader.List(ReadAttribute), reader.List(ReadAttribute));
+        var partition = reader.List(ReadAttribute);
+        var sort = reader.List(ReadAttribute);
         return reader.Require(partition.Length is > 0 and <= KeySchema.MaxAttributes && sort.Length <= KeySchema.MaxAttributes)
             ? KeySchema.Of(partition, sort)
             : new KeySchema(new KeyAttribute("", AttributeType.S), null);

@@ -99,8 +99,10 @@ internal struct ConditionEvaluator(Item item)
     {
         _steps.Add(text.Length / BytesPerStep);
         var prefix = part[..Math.Min(part.Length, SearchedPrefixBytes)];
-        while (text.IndexOf(prefix) is >= 0 and var start && text.Length - start >= part.Length)
+        while (true)
         {
+            var start = text.IndexOf(prefix);
+            if (start < 0 || text.Length - start < part.Length) break;
             var matched = text[start..].CommonPrefixLength(part);
             if (matched == part.Length) return true;
             _steps.Add(1 + (matched / BytesPerStep));

@@ -5,11 +5,23 @@ namespace KvStore.Tables.Expressions;
 /// <summary>A node of a parsed expression, whose placeholders have been replaced. Immutable.</summary>
 internal sealed class Expression
 {
-    public Expression(Operator op, params Expression[] operands) => (Operator, Operands) = (op, operands);
+    public Expression(Operator op, params Expression[] operands)
+    {
+        Operator = op;
+        Operands = operands;
+    }
 
-    public Expression(DocumentPath path) => (Operator, Path) = (Operator.Path, path);
+    public Expression(DocumentPath path)
+    {
+        Operator = Operator.Path;
+        Path = path;
+    }
 
-    public Expression(AttributeValue value) => (Operator, Value) = (Operator.Value, value);
+    public Expression(AttributeValue value)
+    {
+        Operator = Operator.Value;
+        Value = value;
+    }
 
     public Operator Operator { get; }
 

@@ -24,7 +24,8 @@ internal sealed class ExpressionReader
 
     public Update ReadUpdate(ref FieldReader reader)
     {
-        var (isLegacy, actions) = (reader.Flag(), new List<UpdateAction>());
+        var isLegacy = reader.Flag();
+        var actions = new List<UpdateAction>();
         for (var left = reader.Items(); left > 0 && reader.IsValid; left--)
         {
             var kind = (UpdateKind)reader.Count((int)UpdateKind.Delete);
@@ -63,7 +64,8 @@ internal sealed class ExpressionReader
 
     private ReadOnlyMemory<byte> ReadShared(ref FieldReader reader)
     {
-        if (reader.Count(_shared.Count) is > 0 and var number) return _shared[(int)number - 1];
+        var number = reader.Count(_shared.Count);
+        if (number > 0) return _shared[(int)number - 1];
         _shared.Add(reader.Bytes());
         return _shared[^1];
     }

@@ -11,7 +11,9 @@ internal sealed class ItemRewriter
 
     public ItemRewriter(Item item, IReadOnlyList<DocumentPath> paths)
     {
-        (_item, _tree, _found) = (item, PathTree.Of(paths), new AttributeValue?[paths.Count]);
+        _item = item;
+        _tree = PathTree.Of(paths);
+        _found = new AttributeValue?[paths.Count];
         Collect(item.Attributes, _tree);
     }
 
@@ -31,7 +33,8 @@ internal sealed class ItemRewriter
 
     private void Collect(AttributeValue container, PathTree tree)
     {
-        var (isMap, index) = (container.Type == AttributeType.M, 0);
+        var isMap = container.Type == AttributeType.M;
+        var index = 0;
         foreach (var (name, value) in container.Entries)
         {
             if (tree.Child(isMap ? new PathElement(name) : PathElement.At(index++)) is not { } child) continue;
@@ -42,7 +45,8 @@ internal sealed class ItemRewriter
 
     private void Write(ValueWriter writer, AttributeValue container, PathTree tree, AttributeValue?[] values)
     {
-        var (isMap, index) = (container.Type == AttributeType.M, 0);
+        var isMap = container.Type == AttributeType.M;
+        var index = 0;
         foreach (var (name, value) in container.Entries)
         {
             var child = tree.Child(isMap ? new PathElement(name) : PathElement.At(index++));

@@ -18,7 +18,8 @@ internal sealed class Projection(IReadOnlyList<DocumentPath> paths)
 
     private static void WriteSelected(ValueWriter writer, AttributeValue container, PathTree tree)
     {
-        var (isMap, index) = (container.Type == AttributeType.M, 0);
+        var isMap = container.Type == AttributeType.M;
+        var index = 0;
         foreach (var (name, value) in container.Entries)
         {
             if (tree.Child(isMap ? new PathElement(name) : PathElement.At(index++)) is not { } child) continue;

@@ -14,9 +14,11 @@ internal sealed class Tokens
     /// <exception cref="TableException">The expression is empty or too long.</exception>
     public Tokens(string parameter, string text)
     {
-        (_parameter, _text) = (parameter, text);
+        _parameter = parameter;
+        _text = text;
         if (text.Length == 0) throw Invalid("The expression can not be empty;");
-        if (Encoding.UTF8.GetByteCount(text) is > ItemLimits.ExpressionBytes and var size)
+        var size = Encoding.UTF8.GetByteCount(text);
+        if (size > ItemLimits.ExpressionBytes)
             throw Invalid($"Expression size has exceeded the maximum allowed size; expression size: {size}");
         _previous = _current = After(default);
     }
@@ -33,7 +35,8 @@ internal sealed class Tokens
 
     public ReadOnlySpan<char> Take()
     {
-        (_previous, _current) = (_current, After(_current));
+        _previous = _current;
+        _current = After(_current);
         return _text.AsSpan(_previous);
     }
 

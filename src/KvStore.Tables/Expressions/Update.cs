@@ -17,7 +17,8 @@ internal sealed class Update(IReadOnlyList<UpdateAction> actions, bool isLegacy)
     public Item Apply(Item item)
     {
         var results = new AttributeValue?[actions.Count];
-        var (bytes, steps) = (0L, default(StepCounter));
+        var bytes = 0L;
+        var steps = default(StepCounter);
         for (var i = 0; i < results.Length; i++)
         {
             if (actions[i].Kind != UpdateKind.Set) continue;

@@ -85,10 +85,14 @@ internal static class KeyAnalysis
     /// <summary>Returns null unless the test limits the attribute by values. IN is an equality with any of them.</summary>
     private static (Operator Operator, AttributeValue[] Values)? ComparisonOf(Expression test, KeyAttribute attribute)
     {
-        var (op, operands) = (test.Operator, test.Operands);
+        var op = test.Operator;
+        var operands = test.Operands;
         if (op is not (Operator.Equal or >= Operator.Less and <= Operator.In or Operator.BeginsWith)) return null;
         if (op <= Operator.GreaterOrEqual && operands[0].Value is not null)
-            (op, operands) = (op.Mirrored(), [operands[1], operands[0]]);
+        {
+            op = op.Mirrored();
+            operands = [operands[1], operands[0]];
+        }
         if (operands[0].Path is not { IsNested: false } path || !path.BeginsWith(attribute.Utf8Name)) return null;
         if (operands.Skip(1).Any(operand => operand.Value is null)) return null;
         return (op == Operator.In ? Operator.Equal : op, [.. operands.Skip(1).Select(operand => operand.Value!.Value)]);

@@ -120,7 +120,8 @@ internal sealed class Lexer
 
     private int SkipQuoted()
     {
-        var (quote, offset) = (_statement[_start], _start);
+        var quote = _statement[_start];
+        var offset = _start;
         while (At(offset) == quote)
         {
             offset = _statement.IndexOf(quote, offset + 1) + 1;

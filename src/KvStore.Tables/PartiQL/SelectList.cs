@@ -21,7 +21,8 @@ internal sealed class SelectList
         if (names.CountBy(name => name).FirstOrDefault(same => same.Value > 1).Key is { } repeated)
             throw TableException.Validation($"Duplicate identifiers in select clause: {repeated}");
         if (PathClash.Among(paths) is { IsOverlap: true } clash) throw TableException.Validation(clash.Message);
-        (_tree, _names) = (PathTree.Of(paths), [.. names.Select(name => Encoding.UTF8.GetBytes(name))]);
+        _tree = PathTree.Of(paths);
+        _names = [.. names.Select(name => Encoding.UTF8.GetBytes(name))];
         Projection = new Projection([.. paths.Select(UpToList)]);
     }
 
@@ -46,7 +47,8 @@ internal sealed class SelectList
 
     private void WriteSelected(ValueWriter writer, AttributeValue container, PathTree tree)
     {
-        var (isMap, index) = (container.Type == AttributeType.M, 0);
+        var isMap = container.Type == AttributeType.M;
+        var index = 0;
         foreach (var (name, value) in container.Entries)
         {
             if (tree.Child(isMap ? new PathElement(name) : PathElement.At(index++)) is not { } child) continue;

@@ -97,7 +97,8 @@ internal sealed class StatementParser
     private ReturnValues ParseReturning()
     {
         if (!_lexer.TryTake("RETURNING")) return ReturnValues.None;
-        var (isAll, isOld) = (ParseChoice("ALL", "MODIFIED"), ParseChoice("OLD", "NEW"));
+        var isAll = ParseChoice("ALL", "MODIFIED");
+        var isOld = ParseChoice("OLD", "NEW");
         _lexer.Expect("*");
         if (isAll) return isOld ? ReturnValues.AllOld : ReturnValues.AllNew;
         return isOld ? ReturnValues.UpdatedOld : ReturnValues.UpdatedNew;

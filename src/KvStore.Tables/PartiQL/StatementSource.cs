@@ -56,7 +56,8 @@ internal sealed record StatementSource(string Text, IReadOnlyList<AttributeValue
     {
         var bytes = new byte[token.Length];
         var reader = new FieldReader(bytes.AsMemory(0, Convert.TryFromBase64String(token, bytes, out var length) ? length : 0));
-        var (hash, start) = (reader.Bytes(), Item.Read(ref reader));
+        var hash = reader.Bytes();
+        var start = Item.Read(ref reader);
         if (!reader.IsDone) throw TableException.Validation("Invalid NextToken");
         return hash.Span.SequenceEqual(Hash()) ? start : throw StatementErrors.ForeignToken();
     }

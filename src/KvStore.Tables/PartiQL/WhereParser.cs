@@ -31,7 +31,8 @@ internal sealed class WhereParser(Lexer lexer, TermParser terms)
 
     private static Expression Checked(Expression test)
     {
-        var (op, operands) = (test.Operator, test.Operands);
+        var op = test.Operator;
+        var operands = test.Operands;
         foreach (var type in operands.Select(operand => operand.Type).OfType<AttributeType>())
         {
             var fits = op switch

@@ -21,7 +21,9 @@ internal sealed class Fragment
 
     public Fragment(TableBatch tables, ulong table)
     {
-        (Tables, Table, ItemPrefix) = (tables, table, tables.Keys.Index(table, 0));
+        Tables = tables;
+        Table = table;
+        ItemPrefix = tables.Keys.Index(table, 0);
         if (tables.Rows.TryGet(tables.Keys.Schema(table), out var row)) Schema = SchemaCache.Decode(table, row);
     }
 

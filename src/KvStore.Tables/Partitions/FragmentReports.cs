@@ -23,7 +23,8 @@ internal static class FragmentReports
 
     private static void Step(TableBatch tables, ulong from)
     {
-        var (batch, ids) = (tables.Batch, tables.Keys.TablesIn(tables.Rows, from).Take(StepTables + 1).ToList());
+        var batch = tables.Batch;
+        var ids = tables.Keys.TablesIn(tables.Rows, from).Take(StepTables + 1).ToList();
         foreach (var fragment in ids.Take(StepTables).Select(tables.FragmentOf))
         {
             TableChange report = fragment.Schema is { } schema

@@ -18,7 +18,8 @@ internal static class FragmentTask
 
     public static void RunDue(TableBatch tables)
     {
-        var (batch, left) = (tables.Batch, MaxTasks);
+        var batch = tables.Batch;
+        var left = MaxTasks;
         foreach (var row in tables.Rows.Scan(tables.Keys.Tasks).Take(MaxTasks + 1).ToList())
         {
             var (time, table) = tables.Keys.ReadTask(row.Key);

@@ -23,7 +23,8 @@ internal static class ItemExpiryIndex
     {
         if (fragment.Schema!.TimeToLiveAttribute is not { } attribute) return;
         var name = Encoding.UTF8.GetBytes(attribute);
-        var (old, now) = (ExpiryOf(before, name), ExpiryOf(after, name));
+        var old = ExpiryOf(before, name);
+        var now = ExpiryOf(after, name);
         if (old == now) return;
         if (old != 0) fragment.Tables.Rows.Delete(KeyOf(fragment, old, position));
         if (now == 0) return;
@@ -42,9 +43,12 @@ internal static class ItemExpiryIndex
     /// <summary>Deletes a limited number of expired items, and schedules the next step.</summary>
     public static void Continue(Fragment fragment)
     {
-        var (state, batch, prefix) = (fragment.State, fragment.Tables.Batch, fragment.Tables.Keys.Expiries(fragment.Table));
+        var state = fragment.State;
+        var batch = fragment.Tables.Batch;
+        var prefix = fragment.Tables.Keys.Expiries(fragment.Table);
         if (state.FirstExpiry == 0) return;
-        var (now, deletes) = (batch.Time.ExpiryTime / 1000, 0);
+        var now = batch.Time.ExpiryTime / 1000;
+        var deletes = 0;
         if (state.FirstExpiry >= now || !FragmentTask.HasOutboxRoom(fragment))
         {
             fragment.ScheduleBy(state.FirstExpiry >= now ? DueAt(fragment) : fragment.Tables.ScheduleTime + 1000);
@@ -54,7 +58,8 @@ internal static class ItemExpiryIndex
         state.FirstExpiry = 0;
         foreach (var (key, _) in batch.Rows.Scan(range).Take(MaxDeletes + 1).ToList())
         {
-            var (time, position) = ((long)RowKeys.ReadNumber(key, prefix.Length), key[(prefix.Length + sizeof(ulong))..]);
+            var time = (long)RowKeys.ReadNumber(key, prefix.Length);
+            var position = key[(prefix.Length + sizeof(ulong))..];
             if (time >= now || deletes++ == MaxDeletes || batch.HasReadEnough || batch.Bytes >= batch.Options.BatchBytes)
             {
                 state.FirstExpiry = time;
@@ -73,11 +78,12 @@ internal static class ItemExpiryIndex
     }
 
     /// <summary>Returns 0 if the item does not expire.</summary>
-    private static long ExpiryOf(Item? item, byte[] attribute) =>
-        item?.Find(attribute) is { Type: AttributeType.N } value
-        && DecimalNumber.Truncate(value.Payload.Span) is > 0 and <= LastSecond and var seconds
-            ? seconds
-            : 0;
+    private static long ExpiryOf(Item? item, byte[] attribute)
+    {
+        if (item?.Find(attribute) is not { Type: AttributeType.N } value) return 0;
+        var seconds = DecimalNumber.Truncate(value.Payload.Span);
+        return seconds is > 0 and <= LastSecond ? seconds : 0;
+    }
 
     private static long DueAt(Fragment fragment) =>
         Math.Max((fragment.State.FirstExpiry + 1) * 1000, fragment.Tables.Batch.NextRegularSweep);

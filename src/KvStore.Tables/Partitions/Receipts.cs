@@ -30,7 +30,9 @@ internal sealed class Receipts
         _tables = tables;
         if (!tables.Rows.TryGet(tables.Keys.ReceiptsHead, out var row)) return;
         var reader = new FieldReader(row);
-        (_current, _previous, _bytes) = (reader.Time(), reader.Time(), reader.Count());
+        _current = reader.Time();
+        _previous = reader.Time();
+        _bytes = reader.Count();
     }
 
     public bool TryFind(byte[] id, out ReadOnlyMemory<byte> reply)
@@ -47,7 +49,8 @@ internal sealed class Receipts
         if (_current == 0 || _bytes >= GenerationBytes) BeginGeneration();
         var key = _tables.Keys.Receipt(_current, id);
         _tables.Rows.Put(key, reply);
-        (_bytes, _isChanged) = (_bytes + key.Length + reply.Length, true);
+        _bytes += key.Length + reply.Length;
+        _isChanged = true;
         _tables.Batch.SweepBy(_current + Window);
     }
 
@@ -76,7 +79,9 @@ internal sealed class Receipts
     private void BeginGeneration()
     {
         if (_previous != 0) _tables.DeleteRows(RowRange.WithPrefix(_tables.Keys.Receipt(_previous, [])));
-        (_previous, _current) = (_bytes > 0 ? _current : 0, Math.Max(_tables.Now, _current + 1));
-        (_bytes, _isChanged) = (0, true);
+        _previous = _bytes > 0 ? _current : 0;
+        _current = Math.Max(_tables.Now, _current + 1);
+        _bytes = 0;
+        _isChanged = true;
     }
 }

@@ -90,9 +90,13 @@ internal static class SchemaChange
 
     private static void Backfill(Fragment fragment)
     {
-        var (state, batch, prefix) = (fragment.State, fragment.Tables.Batch, fragment.ItemPrefix);
+        var state = fragment.State;
+        var batch = fragment.Tables.Batch;
+        var prefix = fragment.ItemPrefix;
         var (id, from) = state.Backfills[0];
-        var (rows, bytes, next) = (new List<Row>(), 0L, default(byte[]));
+        var rows = new List<Row>();
+        var bytes = 0L;
+        var next = default(byte[]);
         foreach (var row in batch.Rows.Scan(RowRange.WithPrefix(prefix) with { Begin = [.. prefix, .. from] }))
         {
             if (rows.Count == StepItems || bytes >= batch.Options.BatchBytes / 2)

@@ -17,7 +17,8 @@ internal sealed class SecondaryIndexUpdates(Fragment fragment)
     public void Replace(IndexDefinition index, Item? before, Item? after)
     {
         var key = fragment.Schema!.Key;
-        var (old, now) = (index.EntryOf(before, key), index.EntryOf(after, key));
+        var old = index.EntryOf(before, key);
+        var now = index.EntryOf(after, key);
         if (old is null && now is null) return;
         if (old?.Attributes is { } was && now?.Attributes is { } will && was.Bytes.Span.SequenceEqual(will.Bytes.Span)) return;
         fragment.State.Counts.Replace(index.Id, old?.Attributes, now?.Attributes);

@@ -24,7 +24,11 @@ internal sealed class TableBatch : IBatchCache
     private SenderReplies? _replies;
     private Receipts? _receipts;
 
-    private TableBatch(BatchContext batch, TableRowKeys keys) => (Batch, Keys) = (batch, keys);
+    private TableBatch(BatchContext batch, TableRowKeys keys)
+    {
+        Batch = batch;
+        Keys = keys;
+    }
 
     public BatchContext Batch { get; }
 
@@ -70,7 +74,9 @@ internal sealed class TableBatch : IBatchCache
 
     public void DeleteRows(RowRange range)
     {
-        var (keys, bytes, isRange) = (new List<byte[]>(), 0L, false);
+        var keys = new List<byte[]>();
+        var bytes = 0L;
+        var isRange = false;
         foreach (var row in Rows.Scan(range))
         {
             keys.Add(row.Key);

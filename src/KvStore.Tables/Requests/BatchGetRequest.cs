@@ -18,7 +18,9 @@ internal sealed record BatchGetRequest(IReadOnlyList<TableReads> Tables, Capacit
     public static BatchGetRequest Parse(JsonElement json)
     {
         Input.Validate(json);
-        var (tables, capacity, count) = (new List<TableReads>(), Parameters.ReadCapacity(json), 0);
+        var tables = new List<TableReads>();
+        var capacity = Parameters.ReadCapacity(json);
+        var count = 0;
         foreach (var (name, request) in BatchTables.Read(json))
         {
             Parameters.CheckStyle(request, GetItemRequest.ExpressionParameters, GetItemRequest.Legacy);

@@ -33,7 +33,8 @@ internal sealed record BatchWriteRequest(IReadOnlyList<TableWrites> Tables, Capa
         if (lists.Values.Sum(list => list.GetArrayLength()) > ItemLimits.BatchWriteRequests)
             throw TableException.Validation("Too many items requested for the BatchWriteItem call");
 
-        var (capacity, metrics) = (Parameters.ReadCapacity(json), json.Text("ReturnItemCollectionMetrics") == "SIZE");
+        var capacity = Parameters.ReadCapacity(json);
+        var metrics = json.Text("ReturnItemCollectionMetrics") == "SIZE";
         var tables = new List<TableWrites>();
         foreach (var (name, list) in lists)
         {

@@ -27,9 +27,11 @@ internal sealed record ConsumedCapacity(double Table, IReadOnlyList<IndexCapacit
         var indexes = new List<IndexCapacity>();
         foreach (var index in table.Indexes.Where(index => index.Status != IndexStatus.Deleting))
         {
-            var (old, now) = (index.EntryOf(before, table.Key), index.EntryOf(after, table.Key));
+            var old = index.EntryOf(before, table.Key);
+            var now = index.EntryOf(after, table.Key);
             if (old?.Attributes.Attributes == now?.Attributes.Attributes) continue;
-            var (removed, added) = (WriteUnits(old?.Attributes), WriteUnits(now?.Attributes));
+            var removed = WriteUnits(old?.Attributes);
+            var added = WriteUnits(now?.Attributes);
             indexes.Add(
                 new IndexCapacity(index.Name, index.IsGlobal, old?.Key == now?.Key ? Math.Max(removed, added) : removed + added));
         }

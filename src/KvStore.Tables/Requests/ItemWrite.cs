@@ -30,7 +30,8 @@ internal abstract record ItemWrite(string TableName, Item Item)
     public static ItemWrite Read(ref FieldReader reader)
     {
         var kind = (WriteKind)reader.Count((int)WriteKind.ConditionCheck);
-        var (item, expressions) = (Item.Read(ref reader), new ExpressionReader());
+        var item = Item.Read(ref reader);
+        var expressions = new ExpressionReader();
         ItemWrite write = kind switch
         {
             WriteKind.Put => new PutItemRequest("", item),

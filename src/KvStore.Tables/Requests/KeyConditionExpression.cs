@@ -16,7 +16,8 @@ internal static class KeyConditionExpression
 
     private static void Add(Expression expression, List<AttributeCondition> conditions)
     {
-        var (op, operands) = (expression.Operator, expression.Operands);
+        var op = expression.Operator;
+        var operands = expression.Operands;
         if (op == Operator.And)
         {
             foreach (var operand in operands) Add(operand, conditions);

@@ -33,7 +33,8 @@ internal static class LegacyParameters
     public static Projection? ReadAttributesToGet(JsonElement json)
     {
         if (Limited(json, "AttributesToGet", ItemLimits.LegacyNames) is not { } list) return null;
-        var (names, paths) = (new HashSet<string>(StringComparer.Ordinal), new List<DocumentPath>());
+        var names = new HashSet<string>(StringComparer.Ordinal);
+        var paths = new List<DocumentPath>();
         foreach (var name in list.EnumerateArray().Select(element => element.GetString() ?? ""))
         {
             if (!names.Add(name)) throw TableException.InvalidParameter($"Duplicate value in attribute name: {name}");
@@ -84,7 +85,9 @@ internal static class LegacyParameters
 
     private static AttributeCondition ReadExpectation(string name, JsonElement json)
     {
-        var (value, exists, hasList) = (json.Member("Value"), json.Flag("Exists"), json.Member("AttributeValueList") is not null);
+        var value = json.Member("Value");
+        var exists = json.Flag("Exists");
+        var hasList = json.Member("AttributeValueList") is not null;
         if (hasList && value is not null) throw Invalid("Value and AttributeValueList cannot be used together");
         if (json.Text("ComparisonOperator") is { } comparison)
         {
@@ -106,7 +109,8 @@ internal static class LegacyParameters
 
     private static UpdateAction ReadAction(string name, JsonElement json)
     {
-        var (action, path) = (json.Text("Action"), DocumentPath.Of(name));
+        var action = json.Text("Action");
+        var path = DocumentPath.Of(name);
         JsonValueReader.CheckName(path.Attribute.Span);
         if (json.Member("Value") is not { } given)
         {

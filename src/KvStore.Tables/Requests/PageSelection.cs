@@ -25,7 +25,8 @@ internal sealed record PageSelection(IReadOnlyList<ReadOnlyMemory<byte>> KeyName
 
     public static PageSelection Read(ref FieldReader reader)
     {
-        var (names, expressions) = (new ReadOnlyMemory<byte>[reader.Items()], new ExpressionReader());
+        var names = new ReadOnlyMemory<byte>[reader.Items()];
+        var expressions = new ExpressionReader();
         foreach (ref var name in names.AsSpan()) name = reader.Bytes();
         return new PageSelection(names, expressions.ReadCondition(ref reader), expressions.ReadProjection(ref reader))
         {

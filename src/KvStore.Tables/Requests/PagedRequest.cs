@@ -66,7 +66,8 @@ internal abstract record PagedRequest(string TableName)
 
     protected PagedRequest WithOptions(JsonElement json)
     {
-        var (select, index) = (json.Text("Select"), json.Text("IndexName"));
+        var select = json.Text("Select");
+        var index = json.Text("IndexName");
         if (select == "SPECIFIC_ATTRIBUTES" && Projection is null)
         {
             throw TableException.Validation(

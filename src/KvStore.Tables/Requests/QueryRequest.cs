@@ -43,8 +43,9 @@ internal sealed record QueryRequest(string TableName, IReadOnlyList<AttributeCon
         // KeyConditions may be combined with the other expressions, which are older than KeyConditionExpression.
         var hasExpression = json.Member("KeyConditionExpression") is not null;
         Parameters.CheckStyle(json, ExpressionParameters, hasExpression ? Legacy : Legacy[..^1]);
-        var (filter, projection, start) =
-            (LegacyParameters.ReadFilter(json, "QueryFilter"), LegacyParameters.ReadAttributesToGet(json), ReadStartKey(json));
+        var filter = LegacyParameters.ReadFilter(json, "QueryFilter");
+        var projection = LegacyParameters.ReadAttributesToGet(json);
+        var start = ReadStartKey(json);
         if (!hasExpression && json.Member("KeyConditions") is null)
         {
             throw TableException.Validation(
@@ -116,7 +117,8 @@ internal sealed record QueryRequest(string TableName, IReadOnlyList<AttributeCon
     /// <summary>Returns the conditions in the order of the schema. All but the last on the sort key are equalities.</summary>
     private (AttributeCondition[] Partition, AttributeCondition[] Sort) ConditionsOn(KeySchema schema)
     {
-        var (hash, range) = (schema.PartitionAttributes, schema.SortAttributes);
+        var hash = schema.PartitionAttributes;
+        var range = schema.SortAttributes;
         foreach (var attribute in hash) CheckStartValue(attribute, ItemLimits.PartitionKeyBytes);
         if (KeyConditions.Count > hash.Length + range.Length)
         {
@@ -129,7 +131,8 @@ internal sealed record QueryRequest(string TableName, IReadOnlyList<AttributeCon
         var partition = ConditionsOn(hash, ItemLimits.PartitionKeyBytes);
         if (partition[0].Operator != Operator.Equal) throw TableException.Validation(Unsupported);
         foreach (var attribute in range) CheckStartValue(attribute, ItemLimits.SortKeyBytes);
-        if (Array.FindLastIndex(range, attribute => Find(attribute) is not null) is > 0 and var last)
+        var last = Array.FindLastIndex(range, attribute => Find(attribute) is not null);
+        if (last > 0)
             RequireEqualities("RANGE", range[..last], $" because a condition is present on key attribute {range[last].Name}");
         return (partition, ConditionsOn(range[..(KeyConditions.Count - hash.Length)], ItemLimits.SortKeyBytes));
     }

@@ -28,9 +28,11 @@ internal sealed record ScanRequest(string TableName, int Segment = 0, int TotalS
     {
         Input.Validate(json);
         Parameters.CheckStyle(json, ExpressionParameters, Legacy);
-        var (projection, filter, start) =
-            (LegacyParameters.ReadAttributesToGet(json), LegacyParameters.ReadFilter(json, "ScanFilter"), ReadStartKey(json));
-        var (segment, total) = (json.Integer("Segment"), json.Integer("TotalSegments"));
+        var projection = LegacyParameters.ReadAttributesToGet(json);
+        var filter = LegacyParameters.ReadFilter(json, "ScanFilter");
+        var start = ReadStartKey(json);
+        var segment = json.Integer("Segment");
+        var total = json.Integer("TotalSegments");
         var problem = (segment, total) switch
         {
             (not null, null) =>

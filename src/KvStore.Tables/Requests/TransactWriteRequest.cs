@@ -28,7 +28,8 @@ internal sealed record TransactWriteRequest(IReadOnlyList<ItemWrite> Actions, Ca
     public static TransactWriteRequest Parse(JsonElement json)
     {
         Input.Validate(json);
-        var (capacity, metrics) = (Parameters.ReadCapacity(json), json.Text("ReturnItemCollectionMetrics") == "SIZE");
+        var capacity = Parameters.ReadCapacity(json);
+        var metrics = json.Text("ReturnItemCollectionMetrics") == "SIZE";
         var actions = json.GetProperty("TransactItems"u8).EnumerateArray().Select(ReadAction)
             .Select(action => action with
             {

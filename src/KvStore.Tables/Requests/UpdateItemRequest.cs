@@ -23,8 +23,9 @@ internal sealed record UpdateItemRequest(string TableName, Item Item, Update Upd
     {
         Input.Validate(json);
         Parameters.CheckStyle(json, ExpressionParameters, Legacy);
-        var (key, legacy, expected) =
-            (Parameters.ReadKey(json), LegacyParameters.ReadAttributeUpdates(json), LegacyParameters.ReadExpected(json));
+        var key = Parameters.ReadKey(json);
+        var legacy = LegacyParameters.ReadAttributeUpdates(json);
+        var expected = LegacyParameters.ReadExpected(json);
         var expressions = RequestExpressions.Parse(json, ExpressionParameters);
         var update = legacy ?? expressions.Update ?? new Update([], isLegacy: false);
         return new UpdateItemRequest(Parameters.ReadTableName(json), key, update)

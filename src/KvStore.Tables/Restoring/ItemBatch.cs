@@ -16,7 +16,8 @@ internal sealed record ItemBatch(TableDefinition Table, ItemBatchMode Mode, IRea
     public static ItemBatch? Decode(ReadOnlyMemory<byte> bytes)
     {
         var reader = new FieldReader(bytes);
-        var (table, mode) = (DefinitionCodec.Read(ref reader), (ItemBatchMode)reader.Count((int)ItemBatchMode.Finish));
+        var table = DefinitionCodec.Read(ref reader);
+        var mode = (ItemBatchMode)reader.Count((int)ItemBatchMode.Finish);
         var items = new Item[reader.Count(MaxItems)];
         for (var i = 0; i < items.Length; i++) items[i] = Item.Read(ref reader);
         var fit = Array.TrueForAll(items, item => item.Size <= ItemLimits.ItemBytes && table.Key.KeyOf(item) is not null);

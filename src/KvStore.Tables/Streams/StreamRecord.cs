@@ -17,7 +17,8 @@ internal sealed record StreamRecord(RecordKind Kind, StreamView View, long Time,
 
     public static StreamRecord Of(TableDefinition table, long time, Item? before, Item? after, bool isExpiry)
     {
-        var (view, removal) = (table.Stream!.View, isExpiry ? RecordKind.Expire : RecordKind.Remove);
+        var view = table.Stream!.View;
+        var removal = isExpiry ? RecordKind.Expire : RecordKind.Remove;
         return new StreamRecord(
             before is null ? RecordKind.Insert : after is null ? removal : RecordKind.Modify,
             view, time, (after ?? before!).Only([.. table.Key.Parts.Select(part => part.Attribute.Utf8Name)]),

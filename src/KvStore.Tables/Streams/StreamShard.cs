@@ -31,10 +31,14 @@ internal sealed class StreamShard
 
     public StreamShard(TableBatch tables, ShardId id)
     {
-        (_tables, _id) = (tables, id);
+        _tables = tables;
+        _id = id;
         if (!tables.Rows.TryGet(tables.Keys.Shard(id, 0), out var row)) return;
         var reader = new FieldReader(row);
-        (First, Next, _closedAt, _endedSources) = (reader.Count(), reader.Count(), reader.Time(), (int)reader.Count());
+        First = reader.Count();
+        Next = reader.Count();
+        _closedAt = reader.Time();
+        _endedSources = (int)reader.Count();
         _sources = reader.Flag() ? (int)reader.Count() : null;
     }
 

@@ -17,7 +17,8 @@ internal static class StreamTask
 
     public static void RunDue(TableBatch tables)
     {
-        var (batch, left) = (tables.Batch, MaxTasks);
+        var batch = tables.Batch;
+        var left = MaxTasks;
         foreach (var (key, _) in tables.Rows.Scan(tables.Keys.StreamTasks).Take(MaxTasks + 1).ToList())
         {
             var (time, shard) = tables.Keys.ReadStreamTask(key);

@@ -20,7 +20,11 @@ internal sealed class Ledger
     private readonly TableBatch _tables;
     private readonly LedgerPeriods _periods;
 
-    public Ledger(TableBatch tables) => (_tables, _periods) = (tables, new LedgerPeriods(tables.Batch, tables.Keys.LedgerHead));
+    public Ledger(TableBatch tables)
+    {
+        _tables = tables;
+        _periods = new LedgerPeriods(tables.Batch, tables.Keys.LedgerHead);
+    }
 
     /// <summary>Binds a token to its request. Returns false if it is bound to another.</summary>
     public bool Claim(RequestToken token)
@@ -79,7 +83,8 @@ internal sealed class Ledger
 
     private void Record(LedgerRow kind, RequestToken token, ulong number)
     {
-        var (period, fields) = (Math.Max(_tables.RecordTime / Window, _periods.Floor), new FieldBuffer());
+        var period = Math.Max(_tables.RecordTime / Window, _periods.Floor);
+        var fields = new FieldBuffer();
         fields.Count(_tables.RecordTime);
         fields.Number(number);
         _periods.Put(period, _tables.Keys.Ledger(period, kind, token.Name), fields.Written);

@@ -29,8 +29,10 @@ internal sealed record PartActions(
     /// <summary>Evaluates the actions without applying them. Returns the reason why that is not possible, or null.</summary>
     public CallOutcome? Evaluate(Fragment fragment, out PartResult result, out List<EvaluatedAction> evaluated)
     {
-        var (results, bytes) = (new List<ItemWriteResult>(), 0L);
-        (result, evaluated) = (new PartResult([], 0), []);
+        var results = new List<ItemWriteResult>();
+        var bytes = 0L;
+        result = new PartResult([], 0);
+        evaluated = [];
         if (fragment.RefusalOfWrite(SchemaVersion) is { } refusal) return refusal;
         foreach (var (number, write) in Actions)
         {

@@ -41,16 +41,19 @@ internal static class DecimalNumber
     {
         var mantissa = text is [(byte)'-' or (byte)'+', ..] ? text[1..] : text;
         long exponent = 0;
-        if (mantissa.IndexOfAny("eE"u8) is >= 0 and var mark)
+        var mark = mantissa.IndexOfAny("eE"u8);
+        if (mark >= 0)
         {
             exponent = ParseExponent(mantissa[(mark + 1)..]) ?? throw NotANumber(text);
             mantissa = mantissa[..mark];
         }
-        var point = mantissa.IndexOf((byte)'.') is >= 0 and var found ? found : mantissa.Length;
+        var found = mantissa.IndexOf((byte)'.');
+        var point = found >= 0 ? found : mantissa.Length;
         var fraction = mantissa[Math.Min(point + 1, mantissa.Length)..];
         if (point + fraction.Length == 0 || !AreDigits(mantissa[..point]) || !AreDigits(fraction)) throw NotANumber(text);
 
-        var (first, last) = (mantissa.IndexOfAnyExcept("0."u8), mantissa.LastIndexOfAnyExcept("0."u8));
+        var first = mantissa.IndexOfAnyExcept("0."u8);
+        var last = mantissa.LastIndexOfAnyExcept("0."u8);
         exponent += point - first - (first < point ? 1 : 0);
         if (first >= 0) return Encode(text[0] == '-', mantissa[first..(last + 1)], exponent, target);
         target[0] = Zero;
@@ -90,7 +93,8 @@ internal static class DecimalNumber
     /// <exception cref="TableException">The result is out of range, or has too many digits.</exception>
     public static byte[] Add(ReadOnlySpan<byte> left, ReadOnlySpan<byte> right, bool subtract = false)
     {
-        var ((a, scaleOfA), (b, scaleOfB)) = (ToScaled(left), ToScaled(right));
+        var (a, scaleOfA) = ToScaled(left);
+        var (b, scaleOfB) = ToScaled(right);
         var scale = Math.Min(scaleOfA, scaleOfB);
         var sum = (a * BigInteger.Pow(10, scaleOfA - scale)) + ((subtract ? -b : b) * BigInteger.Pow(10, scaleOfB - scale));
         return Parse(string.Create(CultureInfo.InvariantCulture, $"{sum}e{scale}"));
@@ -123,7 +127,8 @@ internal static class DecimalNumber
         if (digits.Length - digits.Count((byte)'.') > MaxDigits)
             throw TableException.Validation("Attempting to store more than 38 significant digits in a Number");
 
-        (target[0], target[1]) = (isNegative ? Negative : Positive, (byte)(exponent - MinExponent));
+        target[0] = isNegative ? Negative : Positive;
+        target[1] = (byte)(exponent - MinExponent);
         var count = 0;
         foreach (var digit in digits)
         {
@@ -143,10 +148,12 @@ internal static class DecimalNumber
     {
         if (encoded[0] == Zero)
         {
-            (digits[0], exponent) = ((byte)'0', 0);
+            digits[0] = (byte)'0';
+            exponent = 0;
             return 1;
         }
-        var (mask, count) = (encoded[0] == Negative ? 0xFF : 0, 0);
+        var mask = encoded[0] == Negative ? 0xFF : 0;
+        var count = 0;
         exponent = (encoded[1] ^ mask) + MinExponent;
         foreach (var part in mask == 0 ? encoded[2..] : encoded[2..^1])
         {

@@ -15,8 +15,12 @@ internal sealed class Item
 
     private readonly int _headerBytes;
 
-    private Item(ReadOnlyMemory<byte> bytes, int headerBytes, int size) =>
-        (Bytes, _headerBytes, Size) = (bytes, headerBytes, size);
+    private Item(ReadOnlyMemory<byte> bytes, int headerBytes, int size)
+    {
+        Bytes = bytes;
+        _headerBytes = headerBytes;
+        Size = size;
+    }
 
     /// <summary>The stored form.</summary>
     public ReadOnlyMemory<byte> Bytes { get; }

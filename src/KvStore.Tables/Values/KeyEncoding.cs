@@ -52,7 +52,8 @@ internal static class KeyEncoding
     {
         var zeros = bytes.Span.Count((byte)0);
         if (zeros == 0) return bytes;
-        var (escaped, length) = (new byte[bytes.Length + zeros], 0);
+        var escaped = new byte[bytes.Length + zeros];
+        var length = 0;
         foreach (var part in bytes.Span)
         {
             escaped[length++] = part;

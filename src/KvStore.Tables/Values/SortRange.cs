@@ -31,11 +31,18 @@ internal sealed record SortRange(byte[] Begin, byte[]? End)
     public static List<SortRange> Intersection(List<SortRange> these, List<SortRange> those)
     {
         var common = new List<SortRange>();
-        for (var (i, j) = (0, 0); i < these.Count && j < those.Count;)
+        var i = 0;
+        var j = 0;
+        while (i < these.Count && j < those.Count)
         {
             var begin = KeyOrder.Max(these[i].Begin, those[j].Begin);
-            var range = new SortRange(begin, (these[i].EndsBefore(those[j]) ? these[i++] : those[j++]).End);
+            var theseEndFirst = these[i].EndsBefore(those[j]);
+            var range = new SortRange(begin, theseEndFirst ? these[i].End : those[j].End);
             if (!range.IsEmpty) common.Add(range);
+
+            // The range that ends first cannot overlap any later range of the other list.
+            if (theseEndFirst) i++;
+            else j++;
         }
         return common;
     }

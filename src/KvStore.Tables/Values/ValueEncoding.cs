@@ -35,7 +35,9 @@ internal static class ValueEncoding
         AttributeType container, ReadOnlySpan<byte> bytes, ref int offset, out Range name, out AttributeType type,
         out Range payload)
     {
-        (name, type, payload) = (default, MemberType(container), default);
+        name = default;
+        type = MemberType(container);
+        payload = default;
         if (container == AttributeType.M && !TryReadBytes(bytes, ref offset, out name)) return false;
         if (container is AttributeType.M or AttributeType.L)
         {

@@ -81,13 +81,18 @@ internal sealed class DirectConnection(SocketChannel channel, TransportSettings 
     public void Abandon() => _outlet.Close();
 
     /// <summary>Limits the received frames and the send queue until <see cref="OnLoggedIn"/>, which calls the action.</summary>
-    public void RestrictUntilLogin(Action onLoggedIn) =>
-        (_frames.Greatest, _outlet.HighWaterMark, _onLoggedIn) = (MaxBytesBeforeLogin, MaxBytesBeforeLogin, onLoggedIn);
+    public void RestrictUntilLogin(Action onLoggedIn)
+    {
+        _frames.Greatest = MaxBytesBeforeLogin;
+        _outlet.HighWaterMark = MaxBytesBeforeLogin;
+        _onLoggedIn = onLoggedIn;
+    }
 
     /// <summary>Lifts the limits of an application that had not logged in. Only for the reader.</summary>
     public void OnLoggedIn()
     {
-        (_frames.Greatest, _outlet.HighWaterMark) = (settings.GreatestPayload, room);
+        _frames.Greatest = settings.GreatestPayload;
+        _outlet.HighWaterMark = room;
         Interlocked.Exchange(ref _onLoggedIn, null)?.Invoke();
     }
 

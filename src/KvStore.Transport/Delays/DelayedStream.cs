@@ -29,7 +29,11 @@ internal sealed class DelayedStream : Stream
     /// <param name="work">Where reads complete.</param>
     public DelayedStream(Stream inner, Action endSending, SitePath path, IWorkQueue work)
     {
-        (_inner, _path, _work, _outbound, _inbound) = (inner, path, work, new DelayLine(path), new DelayLine(path));
+        _inner = inner;
+        _path = path;
+        _work = work;
+        _outbound = new DelayLine(path);
+        _inbound = new DelayLine(path);
         _sending = Send(endSending);
         _ = Receive();
     }
@@ -145,8 +149,12 @@ internal sealed class DelayedStream : Stream
         var buffer = new byte[DelayLine.SegmentBytes];
         try
         {
-            while (await _inner.ReadAsync(buffer).ConfigureAwait(false) is > 0 and var count)
+            while (true)
+            {
+                var count = await _inner.ReadAsync(buffer).ConfigureAwait(false);
+                if (count == 0) break;
                 await _inbound.Write(buffer.AsMemory(0, count), _closed.Token).ConfigureAwait(false);
+            }
         }
         catch (Exception)
         {

@@ -44,8 +44,10 @@ internal sealed partial class PreciseClock : IDelayClock
         while (true)
         {
             var (timer, due) = TakeNext();
-            while ((due - Now).TotalMicroseconds is > 0 and var left)
+            while (true)
             {
+                var left = (due - Now).TotalMicroseconds;
+                if (left <= 0) break;
                 if (OperatingSystem.IsWindows()) Thread.Sleep(1);
                 else _ = SleepMicroseconds((uint)Math.Ceiling(left));
             }
@@ -60,9 +62,14 @@ internal sealed partial class PreciseClock : IDelayClock
         {
             while (true)
             {
-                if (!_timers.TryPeek(out _, out var due)) Monitor.Wait(_gate);
-                else if ((int)(due - Now).TotalMilliseconds is > 0 and var left) Monitor.Wait(_gate, left);
-                else return (_timers.Dequeue(), due);
+                if (!_timers.TryPeek(out _, out var due))
+                {
+                    Monitor.Wait(_gate);
+                    continue;
+                }
+                var left = (int)(due - Now).TotalMilliseconds;
+                if (left <= 0) return (_timers.Dequeue(), due);
+                Monitor.Wait(_gate, left);
             }
         }
     }

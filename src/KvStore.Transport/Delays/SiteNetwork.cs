@@ -26,7 +26,8 @@ internal sealed class SiteNetwork : Setup, IDisposable
 
     public SiteNetwork(string file, string site)
     {
-        (_file, _site) = (file, site);
+        _file = file;
+        _site = site;
         _timer = new Timer(_ => Reload(), null, TimeSpan.Zero, AppliesWithin / 2);
     }
 

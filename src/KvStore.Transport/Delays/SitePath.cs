@@ -8,7 +8,8 @@ internal sealed class SitePath(IDelayClock clock)
 
     public void Set(int roundTripMs, int jitterMs, bool isCut)
     {
-        (_roundTripMs, _jitterMs) = (roundTripMs, jitterMs);
+        _roundTripMs = roundTripMs;
+        _jitterMs = jitterMs;
         if (isCut) Interlocked.CompareExchange(ref _cut, new(TaskCreationOptions.RunContinuationsAsynchronously), null);
         else Interlocked.Exchange(ref _cut, null)?.SetResult();
     }

@@ -133,7 +133,9 @@ internal sealed class EventLoop : IWorkQueue, IDisposable
     [MethodImpl(MethodImplOptions.NoInlining)]
     private void RunIteration(Worker worker)
     {
-        var (began, shareAt, polls) = (Stopwatch.GetTimestamp(), BacklogAfter, MaxLatePolls);
+        var began = Stopwatch.GetTimestamp();
+        var shareAt = BacklogAfter;
+        var polls = MaxLatePolls;
         while (worker.HasSlot && NextItem(ref polls) is { } work)
         {
             StageMeter.Enter(Stage.Other);
@@ -285,9 +287,11 @@ internal sealed class EventLoop : IWorkQueue, IDisposable
         for (var i = _workers.Count - 1; i >= 0; i--)
         {
             var worker = _workers[i];
-            var (steps, before) = (worker.Steps, worker.StepsSeen);
+            var steps = worker.Steps;
+            var before = worker.StepsSeen;
             var isInItem = worker.HasSlot && steps % 2 == 1;
-            (worker.StepsSeen, isBusy) = (steps, isBusy || isInItem || (steps - before) / 2 >= BusyItems);
+            worker.StepsSeen = steps;
+            isBusy = isBusy || isInItem || (steps - before) / 2 >= BusyItems;
             if (isInItem && steps == before) Replace(worker);
         }
         return isBusy;

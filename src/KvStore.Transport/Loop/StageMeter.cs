@@ -59,7 +59,8 @@ internal static class StageMeter
     private static void Switch(Stage stage)
     {
         if (stage == _entered.Stage) return;
-        var (nanoseconds, bytes) = (ThreadClock.Nanoseconds, GC.GetAllocatedBytesForCurrentThread());
+        var nanoseconds = ThreadClock.Nanoseconds;
+        var bytes = GC.GetAllocatedBytesForCurrentThread();
         var left = ByStage[(int)_entered.Stage];
         Interlocked.Add(ref left.Nanoseconds, nanoseconds - _entered.Nanoseconds);
         Interlocked.Add(ref left.Bytes, bytes - _entered.Bytes);

@@ -41,7 +41,8 @@ internal static class StopGuard
 
     private static bool StopsNode(ByteString envelope)
     {
-        var (message, selections) = (SerializedMessage.Read(Field(envelope, Content)), new List<ByteString>());
+        var message = SerializedMessage.Read(Field(envelope, Content));
+        var selections = new List<ByteString>();
         while (message?.Serializer == SerializedMessage.Selections)
         {
             selections.Add(message.Content);

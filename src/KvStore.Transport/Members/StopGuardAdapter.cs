@@ -24,8 +24,11 @@ internal sealed class StopGuardAdapter : ITransportAdapterProvider
 
         public GuardedTransport(AkkaTransport inner, ActorSystem system)
         {
-            (_inner, System, Config) = (inner, system, inner.Config);
-            (SchemeIdentifier, MaximumPayloadBytes) = (inner.SchemeIdentifier, inner.MaximumPayloadBytes);
+            _inner = inner;
+            System = system;
+            Config = inner.Config;
+            SchemeIdentifier = inner.SchemeIdentifier;
+            MaximumPayloadBytes = inner.MaximumPayloadBytes;
         }
 
         public override async Task<(Address, TaskCompletionSource<IAssociationEventListener>)> Listen()

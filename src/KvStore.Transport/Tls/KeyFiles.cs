@@ -61,7 +61,8 @@ internal sealed class KeyFiles(Config ssl)
         var authorities = ReadAll(Authority);
         var clientAuthorities = IsSet(ClientAuthority) ? ReadAll(ClientAuthority) : null;
         if (!IsSet(Certificate)) return new TlsKeys(null, [], authorities, clientAuthorities);
-        var (chain, keySetting) = (ReadAll(Certificate), IsSet(Key) ? Key : Certificate);
+        var chain = ReadAll(Certificate);
+        var keySetting = IsSet(Key) ? Key : Certificate;
         try
         {
             var own = X509Certificate2.CreateFromPem(chain[0].ExportCertificatePem(), File.ReadAllText(PathOf(keySetting)));

@@ -31,7 +31,8 @@ internal sealed class TlsHandshake : IDisposable
                     $"akka.remote.dot-netty.tcp.ssl.certificate.{key} = {value} asks for a certificate of the machine's store, "
                     + "which this transport does not use: specify a PKCS #12 file in certificate.path. "
                     + "Remoting was not started.");
-        (_files, _log) = (new KeyFiles(ssl), log);
+        _files = new KeyFiles(ssl);
+        _log = log;
         try
         {
             _rules = new TlsRules(
@@ -79,7 +80,8 @@ internal sealed class TlsHandshake : IDisposable
     /// <exception cref="PeerRefusedException">The client's certificate was rejected.</exception>
     public Task<SslStream> Accept(Stream stream, CancellationToken token)
     {
-        var (version, rules) = (Trusted.Version, _rules);
+        var version = Trusted.Version;
+        var rules = _rules;
         var trust = new PeerTrust(rules, connectedHost: null, AdmitsApplications, Trusted.IsRevoked);
         var certificate = rules.Keys.Presented ?? throw new PeerRefusedException("this system has no certificate to present");
         var tls = new VerifiedStream(stream);
@@ -97,7 +99,8 @@ internal sealed class TlsHandshake : IDisposable
     /// <exception cref="PeerRefusedException">The server's certificate was rejected.</exception>
     public Task<SslStream> OpenConnection(Stream stream, string host, CancellationToken token)
     {
-        var (version, rules) = (Trusted.Version, _rules);
+        var version = Trusted.Version;
+        var rules = _rules;
         var trust = new PeerTrust(rules, host, admitsApplications: false, Trusted.IsRevoked);
         var tls = new VerifiedStream(stream);
         return Shake(tls, trust, version, tls.AuthenticateAsClientAsync(new SslClientAuthenticationOptions

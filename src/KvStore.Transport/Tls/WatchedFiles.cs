@@ -25,7 +25,9 @@ internal sealed class WatchedFiles : IDisposable
     /// <param name="onProblem">Reports what is wrong.</param>
     public WatchedFiles(IReadOnlyList<string> paths, Func<string?> load, Action<string> onProblem)
     {
-        (_paths, _load, _onProblem) = (paths, load, onProblem);
+        _paths = paths;
+        _load = load;
+        _onProblem = onProblem;
         _timer = new Timer(_ => Check(), null, Interval, Interval);
     }
 
@@ -38,7 +40,12 @@ internal sealed class WatchedFiles : IDisposable
         {
             var content = DigestOf(_paths);
             if (content == _loaded) return;
-            if (_load() is not { } problem) (_loaded, _failed, _reported) = (content, null, null);
+            if (_load() is not { } problem)
+            {
+                _loaded = content;
+                _failed = null;
+                _reported = null;
+            }
             else if (content != _failed) _failed = content;
             else if (content != _reported)
             {

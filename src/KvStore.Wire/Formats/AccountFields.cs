@@ -71,7 +71,8 @@ internal static class AccountFields
 
     private static Account ReadAccount(ref WireReader reader)
     {
-        var (name, isEnabled) = (reader.Text(), reader.Flag());
+        var name = reader.Text();
+        var isEnabled = reader.Flag();
         var rights = new Rights(reader.Choice<Role>(), reader.Patterns(), reader.Patterns(), reader.Patterns());
         var account = new Account(name, rights)
         {
@@ -86,7 +87,9 @@ internal static class AccountFields
 
     private static Account ReadLaterFields(ref WireReader reader, Account account)
     {
-        var (isEnabled, acceptsAny, passwords) = (reader.Flag(), reader.Flag(), new List<PasswordHash>());
+        var isEnabled = reader.Flag();
+        var acceptsAny = reader.Flag();
+        var passwords = new List<PasswordHash>();
         foreach (var password in account.Passwords) passwords.Add(password with { IsOfDigest = reader.Flag() });
         var rules = reader.List(StoredRules.MaxRules, 1, static (ref WireReader from) => from.Text());
         return account with

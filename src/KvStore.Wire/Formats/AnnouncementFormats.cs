@@ -78,7 +78,8 @@ internal static class AnnouncementFormats
 
     private static Interest Interest(this ref WireReader reader)
     {
-        var (kind, bucket) = (reader.Choice<InterestKind>(), reader.Bucket());
+        var kind = reader.Choice<InterestKind>();
+        var bucket = reader.Bucket();
         // A copy, because an interest outlives its message.
         var name = reader.Bytes(Key.MaxLength).ToArray();
         return new Interest(kind, bucket, name.Length == 0 ? default : Key.Create(name));

@@ -46,7 +46,10 @@ internal static class BatchFormats
 
     private static LinkBatch ReadBatch(ref WireReader reader)
     {
-        var (process, to, number, acknowledged) = (reader.Number(), reader.Number(), reader.Number(), reader.Number());
+        var process = reader.Number();
+        var to = reader.Number();
+        var number = reader.Number();
+        var acknowledged = reader.Number();
         var wantsAck = reader.Flag();
         var sentAt = TimeSpan.FromTicks((long)reader.Number(long.MaxValue / 2));
         var items = new LinkItem[reader.Items(WireLimits.MaxBatch, MinItem)];
@@ -78,7 +81,8 @@ internal static class BatchFormats
     private static LinkItem ReadItem(ref WireReader reader, TimeSpan sentAt)
     {
         var flags = reader.Byte();
-        var (kind, isPart) = ((LinkItemKind)(flags & ~(PartFlag | EntriesFlag)), (flags & PartFlag) != 0);
+        var kind = (LinkItemKind)(flags & ~(PartFlag | EntriesFlag));
+        var isPart = (flags & PartFlag) != 0;
         if (kind > LinkItemKind.Part)
             throw new WireFormatException($"{flags} is not a message kind");
         var correlation = reader.Number();

@@ -295,10 +295,11 @@ internal static class BucketFields
     private static Core.Buckets.BucketChange.Create Creation(this ref WireReader reader) =>
         new(reader.Bucket(), reader.Choice<BucketPolicy>(), reader.Quorum(), reader.Ttl());
 
-    private static TimeSpan? Ttl(this ref WireReader reader) =>
-        reader.Number((ulong)BucketDefinition.MaxTtl.TotalMilliseconds) is var milliseconds and > 0
-            ? TimeSpan.FromMilliseconds(milliseconds)
-            : null;
+    private static TimeSpan? Ttl(this ref WireReader reader)
+    {
+        var milliseconds = reader.Number((ulong)BucketDefinition.MaxTtl.TotalMilliseconds);
+        return milliseconds > 0 ? TimeSpan.FromMilliseconds(milliseconds) : null;
+    }
 
     private enum ChangeKind : byte
     {

@@ -69,7 +69,9 @@ internal static class CellFormats
     private static ImmutableArray<CellRangeContent> ReadPieces(ref WireReader source, VersionVector clock) =>
         source.List(CellSource.MaxQueries * CellSource.Fanout, ShortestRange, (ref WireReader reader) =>
         {
-            var (range, sum, bytes) = (ReadRange(ref reader), reader.Number(), reader.Bytes(WireLimits.MaxState));
+            var range = ReadRange(ref reader);
+            var sum = reader.Number();
+            var bytes = reader.Bytes(WireLimits.MaxState);
             if (bytes.IsEmpty) return new CellRangeContent(range, sum, Cells: null);
             return CellCodec.Read(bytes, range.Type, clock) is { } cells
                 && Array.TrueForAll(cells, cell => range.Contains(cell.Name.Span))

@@ -52,7 +52,9 @@ internal static class EntryFormats
 
     private static ReadKeys ReadReads(ref WireReader reader)
     {
-        var (epoch, budget, bucket) = (reader.Epoch(), reader.Budget(), BucketName.Default);
+        var epoch = reader.Epoch();
+        var budget = reader.Budget();
+        var bucket = BucketName.Default;
         var entries = new ReadEntry[ReadCount(ref reader, MinRead)];
         for (var i = 0; i < entries.Length; i++)
         {
@@ -70,7 +72,10 @@ internal static class EntryFormats
     private static void WriteStores(WireWriter writer, StoreKeys message)
     {
         writer.Count(message.Count);
-        var (epoch, budget, bucket, leader) = (RingEpoch.None, TimeSpan.Zero, BucketName.Default, NodeId.None);
+        var epoch = RingEpoch.None;
+        var budget = TimeSpan.Zero;
+        var bucket = BucketName.Default;
+        var leader = NodeId.None;
         foreach (var store in message.Entries)
         {
             var isOverwrite = store.ReadClocks is [var clock] && clock.Equals(store.Set.Context);
@@ -100,7 +105,10 @@ internal static class EntryFormats
     private static StoreKeys ReadStores(ref WireReader reader)
     {
         var entries = new StoreReplica[ReadCount(ref reader, MinStore)];
-        var (epoch, budget, bucket, leader) = (RingEpoch.None, TimeSpan.Zero, BucketName.Default, NodeId.None);
+        var epoch = RingEpoch.None;
+        var budget = TimeSpan.Zero;
+        var bucket = BucketName.Default;
+        var leader = NodeId.None;
         for (var i = 0; i < entries.Length; i++)
         {
             var flags = reader.Choice(last: Overwrite | NewEpoch | NewBudget | NewBucket | NewLeader);
@@ -114,9 +122,11 @@ internal static class EntryFormats
             if ((flags & NewBudget) != 0) budget = reader.Budget();
             if ((flags & NewBucket) != 0) bucket = reader.Bucket();
             if ((flags & NewLeader) != 0) leader = reader.Node();
-            var (term, partition) = (new Term(reader.Number(long.MaxValue), leader), reader.Partition());
+            var term = new Term(reader.Number(long.MaxValue), leader);
+            var partition = reader.Partition();
             var own = reader.CopyOfFields(2);
-            var (key, state) = (new BucketKey(bucket, own.BareKey()), own.State());
+            var key = new BucketKey(bucket, own.BareKey());
+            var state = own.State();
             var isOverwrite = (flags & Overwrite) != 0;
             entries[i] = new StoreReplica(epoch, partition, key, state, FallbackFor: null, budget)
             {
@@ -201,6 +211,9 @@ internal static class EntryFormats
         return new CommitParts(entries);
     }
 
-    private static int ReadCount(ref WireReader reader, int entrySize) =>
-        reader.Items(MaxEntries, entrySize) is > 0 and var count ? count : throw new WireFormatException("A batch is empty.");
+    private static int ReadCount(ref WireReader reader, int entrySize)
+    {
+        var count = reader.Items(MaxEntries, entrySize);
+        return count > 0 ? count : throw new WireFormatException("A batch is empty.");
+    }
 }

@@ -164,7 +164,9 @@ internal static class GossipFields
         writer.Text(beat.Description.Redis);
         writer.Text(beat.Description.Http);
         writer.Text(beat.Description.RedisCluster);
-        var (copies, disk, dataSet) = (beat.Description.Copies, beat.Description.Disk, beat.Description.DataSet);
+        var copies = beat.Description.Copies;
+        var disk = beat.Description.Disk;
+        var dataSet = beat.Description.DataSet;
         var lag = beat.Description.Lag;
         var hasVersion6Fields =
             !beat.Description.HintsFor.IsEmpty || beat.Description.IsDrained || beat.Position is not null || !lag.IsNone;

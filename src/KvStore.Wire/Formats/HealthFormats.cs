@@ -41,7 +41,9 @@ internal static class HealthFormats
 
     public static StorageHealth Storage(this ref WireReader reader)
     {
-        var (writeDelay, readDelay, flags) = (reader.Duration(), reader.Duration(), reader.Number(Full | Damaged));
+        var writeDelay = reader.Duration();
+        var readDelay = reader.Duration();
+        var flags = reader.Number(Full | Damaged);
         return new(writeDelay, readDelay, (flags & Full) != 0)
         {
             RecentWrite = reader.Duration(), IsDamaged = (flags & Damaged) != 0,

@@ -240,7 +240,9 @@ internal static class NodeFormats
     /// <summary>Reads the request, and checks that the first hint is no larger than the total.</summary>
     private static NodeProtocol.HintQuotaRequest AskedRoom(ref WireReader reader)
     {
-        var (from, hints, bytes) = (reader.Node(), reader.Count(int.MaxValue), (long)reader.Number(long.MaxValue));
+        var from = reader.Node();
+        var hints = reader.Count(int.MaxValue);
+        var bytes = (long)reader.Number(long.MaxValue);
         return new NodeProtocol.HintQuotaRequest(from, hints, bytes, reader.Count((int)Math.Min(int.MaxValue, bytes)));
     }
 }

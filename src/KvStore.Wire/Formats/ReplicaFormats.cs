@@ -231,10 +231,16 @@ internal static class ReplicaFormats
 
     public static ReplicaProtocol.StoreReplica ReadStore(ref WireReader reader)
     {
-        var (epoch, partition, key, state) = (reader.Epoch(), reader.Partition(), reader.Key(), reader.State());
-        var (fallbackFor, budget) = (reader.NodeOrNone(), reader.Budget());
+        var epoch = reader.Epoch();
+        var partition = reader.Partition();
+        var key = reader.Key();
+        var state = reader.State();
+        var fallbackFor = reader.NodeOrNone();
+        var budget = reader.Budget();
         if (!reader.HasMore) return new(epoch, partition, key, state, fallbackFor, budget);
-        var (answers, others, onlyRemoves) = (reader.LaterReplies(), reader.KeyStates(), reader.HasMore && reader.Flag());
+        var answers = reader.LaterReplies();
+        var others = reader.KeyStates();
+        var onlyRemoves = reader.HasMore && reader.Flag();
         if (!others.IsEmpty && others.Select(static other => other.Key).Append(key).Distinct().Count() <= others.Length)
             throw new WireFormatException("A key is stored twice in one batch.");
         var term = reader.LaterTerm();
@@ -271,8 +277,12 @@ internal static class ReplicaFormats
 
     private static ReplicaProtocol.ReplicaRead ReadRead(ref WireReader reader)
     {
-        var (node, kind, provisional, state) = (reader.Node(), reader.Choice<ReadReplyKind>(), reader.Flag(), reader.State());
-        var (answers, intactFor) = (reader.LaterReplies(), reader.HasMore ? reader.Duration() : TimeSpan.Zero);
+        var node = reader.Node();
+        var kind = reader.Choice<ReadReplyKind>();
+        var provisional = reader.Flag();
+        var state = reader.State();
+        var answers = reader.LaterReplies();
+        var intactFor = reader.HasMore ? reader.Duration() : TimeSpan.Zero;
         return new(node, new ReadReply(kind, state, provisional) { ReservedBy = reader.HasMore ? reader.Keys() : [] })
         {
             Answers = answers, IntactFor = intactFor, EarlierDot = reader.HasMore && reader.Flag() ? reader.Dot() : null,

@@ -60,7 +60,8 @@ internal static class ReportFormats
 
     private static void Write(WireWriter writer, Report report)
     {
-        var (disk, healing) = (report.Disk, report.Healing);
+        var disk = report.Disk;
+        var healing = report.Healing;
         Sums(writer, report.Start, report.Milliseconds);
         writer.Epoch(report.Epoch);
         Sums(writer, report.Staged);

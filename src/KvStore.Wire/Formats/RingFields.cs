@@ -228,11 +228,15 @@ internal static class RingFields
         });
     }
 
-    private static LogRewinds? Rewinds(this ref WireReader reader) => reader.Count(LogRewinds.MaxCount) is > 0 and var count
-        ? new LogRewinds(count, reader.List(PartitionId.MaxCount, 1, static (ref WireReader source) => new RewoundLogs(
-            source.Epoch(), source.Flag() ? source.Node() : NodeId.None,
-            source.List(PartitionId.MaxCount, 1, static (ref WireReader list) => list.Partition()))))
-        : null;
+    private static LogRewinds? Rewinds(this ref WireReader reader)
+    {
+        var count = reader.Count(LogRewinds.MaxCount);
+        return count > 0
+            ? new LogRewinds(count, reader.List(PartitionId.MaxCount, 1, static (ref WireReader source) => new RewoundLogs(
+                source.Epoch(), source.Flag() ? source.Node() : NodeId.None,
+                source.List(PartitionId.MaxCount, 1, static (ref WireReader list) => list.Partition()))))
+            : null;
+    }
 
     private static void PartitionEpochs(this WireWriter writer, Ring ring, Func<PartitionId, RingEpoch> epochOf)
     {

@@ -57,12 +57,15 @@ internal static class BareSocket
     /// </summary>
     private static async Task Pump(Socket socket, Answer answer, Action<int> answered)
     {
-        var (input, output) = (new byte[BufferSize], new byte[BufferSize]);
+        var input = new byte[BufferSize];
+        var output = new byte[BufferSize];
         var filled = 0;
         try
         {
-            while (await socket.ReceiveAsync(input.AsMemory(filled)) is > 0 and var received)
+            while (true)
             {
+                var received = await socket.ReceiveAsync(input.AsMemory(filled));
+                if (received == 0) break;
                 filled += received;
                 var (whole, count) = AnswerWholeFrames(input.AsSpan(0, filled), output, answer);
                 answered(count);
@@ -80,7 +83,8 @@ internal static class BareSocket
 
     private static (int Bytes, int Count) AnswerWholeFrames(ReadOnlySpan<byte> input, Span<byte> output, Answer answer)
     {
-        var (at, count) = (0, 0);
+        var at = 0;
+        var count = 0;
         while (input.Length - at >= sizeof(int))
         {
             var length = sizeof(int) + BinaryPrimitives.ReadInt32LittleEndian(input[at..]);

@@ -31,8 +31,10 @@ internal sealed record IdleCluster(TimeSpan Elapsed, TimeSpan Cpu, long Sent, lo
             AwaitAllUp(systems);
             sockets.AwaitAfter(plan.WarmUp);
             using var process = Process.GetCurrentProcess();
-            var (bytes, cpu, allocated, clock) =
-                (sockets.BytesSent, process.TotalProcessorTime, GC.GetTotalAllocatedBytes(), Stopwatch.StartNew());
+            var bytes = sockets.BytesSent;
+            var cpu = process.TotalProcessorTime;
+            var allocated = GC.GetTotalAllocatedBytes();
+            var clock = Stopwatch.StartNew();
             sockets.AwaitAfter(plan.Length > Shortest ? plan.Length : Shortest);
             var elapsed = clock.Elapsed;
             process.Refresh();

@@ -22,9 +22,13 @@ internal sealed record Measurement(
         LetRun(plan.WarmUp);
         latencies?.Start();
         using var process = Process.GetCurrentProcess();
-        var (cpu, bytes, count, clock) = (Cpu(process, peer), GC.GetTotalAllocatedBytes(), operations(), Stopwatch.StartNew());
+        var cpu = Cpu(process, peer);
+        var bytes = GC.GetTotalAllocatedBytes();
+        var count = operations();
+        var clock = Stopwatch.StartNew();
         LetRun(plan.Length);
-        var (elapsed, done) = (clock.Elapsed, operations() - count);
+        var elapsed = clock.Elapsed;
+        var done = operations() - count;
         var spent = Cpu(process, peer) - cpu;
         var allocated = GC.GetTotalAllocatedBytes() - bytes;
         return new Measurement(name, done, elapsed, spent.TotalMicroseconds / Math.Max(1, done),
@@ -57,7 +61,10 @@ internal sealed record Measurement(
             ["bytesPerOperation"] = Math.Round(Bytes),
         };
         if (P50 is not null)
-            (json["p50Microseconds"], json["p99Microseconds"]) = (Math.Round(P50.Value, 1), Math.Round(P99!.Value, 1));
+        {
+            json["p50Microseconds"] = Math.Round(P50.Value, 1);
+            json["p99Microseconds"] = Math.Round(P99!.Value, 1);
+        }
         return json;
     }
 

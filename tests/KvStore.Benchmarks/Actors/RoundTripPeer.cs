@@ -16,7 +16,11 @@ internal sealed class RoundTripPeer : IDisposable
 
     private readonly Process _process;
 
-    private RoundTripPeer(Process process, string endpoint) => (_process, Endpoint) = (process, endpoint);
+    private RoundTripPeer(Process process, string endpoint)
+    {
+        _process = process;
+        Endpoint = endpoint;
+    }
 
     /// <summary>An actor's path, or host:port.</summary>
     internal string Endpoint { get; }

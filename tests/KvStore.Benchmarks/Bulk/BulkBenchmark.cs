@@ -48,7 +48,8 @@ internal static class BulkBenchmark
     /// <summary>Writes the same keys as commands and as an RDB file. They are shuffled, as in a file that Redis saves.</summary>
     private static void WriteInput(string directory, int keys)
     {
-        var (random, numbers) = (new Random(1), Enumerable.Range(0, keys).ToArray());
+        var random = new Random(1);
+        var numbers = Enumerable.Range(0, keys).ToArray();
         random.Shuffle(numbers);
         using var commands = new StreamWriter(Path.Combine(directory, BulkRun.CommandsFile), false, Encoding.ASCII, 1 << 20);
         using var file = File.Create(Path.Combine(directory, BulkRun.RdbFile), 1 << 20);
@@ -56,7 +57,8 @@ internal static class BulkBenchmark
         file.Write(rdb.Begin().Span);
         foreach (var number in numbers)
         {
-            var (key, value) = (Sessions.Key(number), Sessions.Value(random));
+            var key = Sessions.Key(number);
+            var value = Sessions.Value(random);
             commands.Write($"*3\r\n$3\r\nSET\r\n${key.Length}\r\n{key}\r\n${value.Length}\r\n{value}\r\n");
             foreach (var chunk in rdb.Write(0, Encoding.ASCII.GetBytes(key), ObjectType.Bytes, Encoding.ASCII.GetBytes(value), 0))
                 file.Write(chunk.Span);

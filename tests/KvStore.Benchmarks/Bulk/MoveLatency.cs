@@ -30,7 +30,8 @@ internal static class MoveLatency
         var before = Row("before", null, () => load.Run(plan.Seconds, rate)).P99;
         During("a backup", Backup("first"));
         // A cluster is joined only once, so the join begins beside a backup and continues alone.
-        var (joined, saved) = (OnThread(join), Backup("second"));
+        var joined = OnThread(join);
+        var saved = Backup("second");
         var whole = During("a join and a backup", Task.WhenAny(joined, saved));
         whole.Add(During(joined.IsCompleted ? "the rest of the backup" : "the rest of the join", Task.WhenAll(joined, saved)));
         var p99 = whole.Percentile(0.99) / 1e6;
@@ -49,7 +50,8 @@ internal static class MoveLatency
 
     private static SessionLoad.Result Row(string period, double? before, Func<SessionLoad.Result> run)
     {
-        var (processors, clock) = (new ProcessorLoad(), Stopwatch.StartNew());
+        var processors = new ProcessorLoad();
+        var clock = Stopwatch.StartNew();
         var result = run();
         Report.Row(
             period, $"{clock.Elapsed.TotalSeconds:F0}", $"{result.P99:F1}", $"{result.P99 / before:F1}", $"{result.Errors}",

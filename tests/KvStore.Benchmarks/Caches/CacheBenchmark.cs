@@ -52,7 +52,8 @@ internal static class CacheBenchmark
 
     private static async Task Measure(string part, Options options, string directory)
     {
-        var (portOffset, limit) = (options.Number("port-offset", 0, 50_000), options.Number("limit", 1, 1024));
+        var portOffset = options.Number("port-offset", 0, 50_000);
+        var limit = options.Number("limit", 1, 1024);
         Testbed.RequireFreePorts(3, portOffset);
         await using var nodes = new NodeSetup(RequestsPlan.AppOf(options)).Start(3, directory, portOffset);
         var cache = new CacheCluster(nodes, limit << 20);

@@ -62,7 +62,8 @@ internal sealed class CacheCluster(NodeGroup nodes, int limit)
     /// <returns>The achieved rate, and samples of the cache's size as a share of the limit.</returns>
     public async Task<(double Rate, List<double> Sizes)> Paced(int operations, int rate, Func<RespClient, int, Task> step)
     {
-        var (clock, sizes) = (Stopwatch.StartNew(), new List<double>());
+        var clock = Stopwatch.StartNew();
+        var sizes = new List<double>();
         var load = Task.WhenAll(Enumerable.Range(0, Clients).Select(async number =>
         {
             using var client = await Connect(number);

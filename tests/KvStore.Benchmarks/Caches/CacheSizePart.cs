@@ -9,7 +9,8 @@ internal static class CacheSizePart
 
     public static async Task Run(CacheCluster cache, Options options)
     {
-        var (writes, wanted) = (options.Number("times", 1, 90) * cache.Capacity, options.Number("rate", 1, 100_000));
+        var writes = options.Number("times", 1, 90) * cache.Capacity;
+        var wanted = options.Number("rate", 1, 100_000);
         // The start of each key's last value; empty after an error.
         var marks = new ConcurrentDictionary<string, string>();
         var (rate, sizes) = await cache.Paced(writes, wanted, async (client, first) =>
@@ -33,7 +34,9 @@ internal static class CacheSizePart
         CacheCluster cache, ConcurrentDictionary<string, string> marks)
     {
         using var client = await cache.Connect(1);
-        var (cursor, found, overwritten) = ("0", 0, 0);
+        var cursor = "0";
+        var found = 0;
+        var overwritten = 0;
         do
         {
             var page = await client.Ask("SCAN", cursor, "COUNT", "1000");

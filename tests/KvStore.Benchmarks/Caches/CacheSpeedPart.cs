@@ -13,7 +13,8 @@ internal static class CacheSpeedPart
 
     public static async Task Run(CacheCluster cache, Options options)
     {
-        var (rounds, seconds) = (options.Number("rounds", 1, 100), options.Number("seconds", 1, 3600));
+        var rounds = options.Number("rounds", 1, 100);
+        var seconds = options.Number("seconds", 1, 3600);
         // Nothing is evicted yet, so every read finds its key. Both buckets are filled together, to share the engine's levels.
         var stored = cache.Capacity / 100 * 94;
         await Task.WhenAll(Buckets.Select(bucket => Task.Run(() =>
@@ -42,7 +43,8 @@ internal static class CacheSpeedPart
                 if (round > 0) rates[bucket].Add(operations / clock.Elapsed.TotalSeconds);
             }
         }
-        var (limited, plain) = (rates[CacheCluster.Cache].Average(), rates[CacheCluster.Plain].Average());
+        var limited = rates[CacheCluster.Cache].Average();
+        var plain = rates[CacheCluster.Plain].Average();
         var residuals = rates[CacheCluster.Cache].Zip(rates[CacheCluster.Plain], (own, other) => own - (other * limited / plain));
         var error = Math.Sqrt(residuals.Sum(residual => residual * residual) / rounds / (rounds - 1)) / plain;
         return $"{limited:N0} of {plain:N0}: {limited / plain:F2}, standard error {error:F2}";

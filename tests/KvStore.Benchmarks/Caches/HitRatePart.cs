@@ -7,7 +7,9 @@ internal static class HitRatePart
 {
     public static async Task Run(CacheCluster cache, Options options)
     {
-        var (keys, half, hits) = (10 * cache.Capacity, 7 * cache.Capacity, 0);
+        var keys = 10 * cache.Capacity;
+        var half = 7 * cache.Capacity;
+        var hits = 0;
         var chooser = new KeyChooser(keys, isZipfian: true, KeyChooser.Zeta(keys), seed: 1);
         var trace = Enumerable.Range(0, 2 * half).Select(_ => chooser.Next()).ToArray();
         var (rate, sizes) = await cache.Paced(trace.Length, 4 * options.Number("rate", 1, 100_000), async (client, first) =>
@@ -19,7 +21,8 @@ internal static class HitRatePart
             foreach (var reply in await client.AskAll(misses.ConvertAll(name => new[] { "SET", name, CacheCluster.NewValue() })))
                 cache.IsDone(reply);
         });
-        var (measured, exact) = ((double)hits / half, (double)ExactHits(trace, cache.Capacity, half) / half);
+        var measured = (double)hits / half;
+        var exact = (double)ExactHits(trace, cache.Capacity, half) / half;
         Console.WriteLine($"| reads/s | {rate:N0} | |");
         Console.WriteLine($"| mean size | {sizes.Skip(sizes.Count / 2).Average():P1} | |");
         Console.WriteLine($"| hit rate, and that of exact LRU | {measured:P1}, {exact:P1} | within 5 points |");
@@ -27,7 +30,9 @@ internal static class HitRatePart
 
     private static int ExactHits(long[] trace, int capacity, int countedFrom)
     {
-        var (lastUse, oldest, hits) = (new Dictionary<long, int>(), 0, 0);
+        var lastUse = new Dictionary<long, int>();
+        var oldest = 0;
+        var hits = 0;
         foreach (var (now, key) in trace.Index())
         {
             if (now >= countedFrom && lastUse.ContainsKey(key)) hits++;

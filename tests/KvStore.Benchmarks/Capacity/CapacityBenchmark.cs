@@ -37,7 +37,8 @@ internal static class CapacityBenchmark
 
     private static void Print(CapacityPlan plan, SizeRun[] runs)
     {
-        var (usual, large) = (runs[0], runs[^1]);
+        var usual = runs[0];
+        var large = runs[^1];
         Report.Row(["figure", .. runs.Select(run => $"{run.Keys:N0} keys"), "target", "result"]);
         Console.WriteLine($"|---|{string.Concat(runs.Select(_ => "---:|"))}---|---|");
         Limit("tables / raw bytes", "F2", run => run.TableRatio, 0.4);

@@ -65,7 +65,8 @@ internal sealed class CapacityProbe : IDisposable
     /// <summary>Compares the first node's replicas with all others, and returns the seconds until they are found equal.</summary>
     public double Repair()
     {
-        var (api, clock) = (_cluster.Api(1), Stopwatch.StartNew());
+        var api = _cluster.Api(1);
+        var clock = Stopwatch.StartNew();
         api.Post("repair").GetAwaiter().GetResult();
         while (api.Get("anti-entropy").GetAwaiter().GetResult() is var status
             && status.GetProperty("equal").GetInt64() < status.GetProperty("pairs").GetInt64())

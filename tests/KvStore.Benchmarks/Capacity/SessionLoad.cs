@@ -28,17 +28,21 @@ internal sealed class SessionLoad(IReadOnlyList<IPEndPoint> endpoints, int keys)
     public Result RunUntil(Func<bool> isOver, double rate)
     {
         var load = new LoadLoop(Connections) { Rate = rate };
-        var (all, errors, slowest) = (new LatencyHistogram(), 0L, new ConcurrentDictionary<int, int>());
+        var all = new LatencyHistogram();
+        var errors = 0L;
+        var slowest = new ConcurrentDictionary<int, int>();
         load.Run(turns =>
         {
             using var connection = new RespConnection(endpoints[turns.Client % endpoints.Count]);
-            var (latencies, random) = (new LatencyHistogram(), new Random());
+            var latencies = new LatencyHistogram();
+            var random = new Random();
             var chooser = new KeyChooser(keys, isZipfian: true, _zeta, (ulong)random.NextInt64());
             while (!isOver() && turns.Next())
             {
                 if (Send(connection, Sessions.Key(chooser.Next()), random)) latencies.Add(turns.LatencyNanoseconds);
                 else Interlocked.Increment(ref errors);
-                var (second, milliseconds) = ((int)turns.Due, (int)(turns.LatencyNanoseconds / 1_000_000));
+                var second = (int)turns.Due;
+                var milliseconds = (int)(turns.LatencyNanoseconds / 1_000_000);
                 if (milliseconds > slowest.GetValueOrDefault(second)) slowest[second] = milliseconds;
             }
             lock (all) all.Add(latencies);

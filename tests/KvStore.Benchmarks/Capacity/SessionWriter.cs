@@ -11,7 +11,8 @@ internal static class SessionWriter
     /// <param name="keyOf">Returns the key's number for each index below <paramref name="count"/>.</param>
     public static long Write(IReadOnlyList<IPEndPoint> endpoints, int count, Func<int, long> keyOf)
     {
-        var (connections, bytes) = (ConnectionsPerNode * endpoints.Count, 0L);
+        var connections = ConnectionsPerNode * endpoints.Count;
+        var bytes = 0L;
         new LoadLoop(connections).Run(turns =>
         {
             using var connection = new RespConnection(endpoints[turns.Client % endpoints.Count]);
@@ -31,7 +32,8 @@ internal static class SessionWriter
     {
         for (var attempt = 1; ; attempt++)
         {
-            var (failed, error) = (new List<(string, string)>(), "");
+            var failed = new List<(string, string)>();
+            var error = "";
             foreach (var (key, value) in sessions) connection.Write("SET", key, value);
             connection.Flush();
             foreach (var session in sessions)

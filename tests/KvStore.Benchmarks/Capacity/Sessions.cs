@@ -18,7 +18,8 @@ internal static class Sessions
 
     public static string Value(Random random)
     {
-        var (user, created) = (random.Next(1_000_000), DateTime.UnixEpoch.AddSeconds(1_790_000_000 + random.Next(2_500_000)));
+        var user = random.Next(1_000_000);
+        var created = DateTime.UnixEpoch.AddSeconds(1_790_000_000 + random.Next(2_500_000));
         return string.Create(
             CultureInfo.InvariantCulture,
             $"{{\"userId\":{user},\"email\":\"user{user}@example.com\",\"roles\":[\"customer\"],"

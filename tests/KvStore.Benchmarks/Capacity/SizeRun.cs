@@ -50,7 +50,8 @@ internal sealed class SizeRun(int keys)
     public static SizeRun Measure(CapacityPlan plan, string directory, int keys, bool withOperations)
     {
         using var cluster = new CapacityProbe(plan, directory);
-        var (run, load) = (new SizeRun(keys), new SessionLoad(cluster.Endpoints, keys));
+        var run = new SizeRun(keys);
+        var load = new SessionLoad(cluster.Endpoints, keys);
         run.Fill(cluster);
         if (withOperations && Has("backups")) run.MeasureBackups(cluster);
         if (Has("scan")) run.MeasureScans(cluster);
@@ -90,7 +91,8 @@ internal sealed class SizeRun(int keys)
     private void MeasureScans(CapacityProbe cluster)
     {
         Progress("listing keys and comparing replicas");
-        var (cursor, pages) = ("0", new double[ScanPages]);
+        var cursor = "0";
+        var pages = new double[ScanPages];
         foreach (ref var page in pages.AsSpan()) page = cluster.ScanPage(ref cursor);
         ScanMilliseconds = pages.Order().ElementAt(ScanPages / 2);
         // The first round repairs the writes that a replica refused while its compaction was behind.
@@ -126,7 +128,8 @@ internal sealed class SizeRun(int keys)
         cluster.Kv("plan");
         var work = Task.WhenAll(OnThread(cluster.Backup), OnThread(() => cluster.Kv("commit", "--wait").Seconds));
         var disturbed = Count(load.RunUntil(() => work.IsCompleted, Rate / 2));
-        (P99, JoinSeconds) = ((alone.P99, disturbed.P99), work.GetAwaiter().GetResult()[1]);
+        P99 = (alone.P99, disturbed.P99);
+        JoinSeconds = work.GetAwaiter().GetResult()[1];
         Progress($"the slowest request of each second before, in ms: {string.Join(' ', alone.Slowest)}");
         Progress($"and during the join: {string.Join(' ', disturbed.Slowest)}");
         RateAfterJoin = Count(load.Run(seconds)).Rate;
@@ -141,7 +144,8 @@ internal sealed class SizeRun(int keys)
         var before = cluster.TableSize;
         if (cluster.Call("FLUSHALL").Reply is var reply && reply != "OK") throw new IOException($"FLUSHALL: {reply}");
         Thread.Sleep(Minute);
-        (FlushRatio, DiskAfterFlush) = (cluster.TableSize / before, cluster.DiskSize);
+        FlushRatio = cluster.TableSize / before;
+        DiskAfterFlush = cluster.DiskSize;
     }
 
     private SessionLoad.Result Count(SessionLoad.Result result)

@@ -25,7 +25,8 @@ internal sealed record CostReport(Workload Load, int Operations, Usage Usage)
         Report.Row("stage", Instructions is null ? "CPU µs" : "instructions", "allocated bytes", "messages", "system calls");
         Console.WriteLine("|---|---:|---:|---:|---:|");
         foreach (var stage in Stages) Row(stage, Cost(Usage.StageSeconds, stage), Cost(Usage.StageBytes, stage));
-        var (seconds, bytes) = (Cost(Usage.CpuSeconds), Cost(Usage.AllocatedBytes));
+        var seconds = Cost(Usage.CpuSeconds);
+        var bytes = Cost(Usage.AllocatedBytes);
         Row(InstructionCounts.Background, seconds - Cost(Usage.StageSeconds), bytes - Cost(Usage.StageBytes));
         Row(null, seconds, bytes);
         PrintBusiestNode();

@@ -12,7 +12,8 @@ internal sealed class Valgrind
 
     public Valgrind(string directory)
     {
-        (_tool, _clock) = (Path.Combine(directory, "count-amd64-linux"), Path.Combine(directory, "slow-clock.so"));
+        _tool = Path.Combine(directory, "count-amd64-linux");
+        _clock = Path.Combine(directory, "slow-clock.so");
         try
         {
             Programs.Execute("cc", "-O2", "-shared", "-fPIC", $"-DSLOWDOWN={Slowdown}", "-o", _clock, Source("slow-clock.c"));

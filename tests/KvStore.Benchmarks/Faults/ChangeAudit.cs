@@ -23,7 +23,8 @@ internal readonly record struct ChangeAudit(long Lost = 0, long Doubled = 0, lon
     {
         var keys = requests.Where(request => request.Kind != RequestKind.Get)
             .GroupBy(request => (request.Kind, request.Key, request.Field)).Select(writes => writes.ToArray()).ToArray();
-        var (audits, waited) = (new ChangeAudit[keys.Length], Stopwatch.StartNew());
+        var audits = new ChangeAudit[keys.Length];
+        var waited = Stopwatch.StartNew();
         var open = Enumerable.Range(0, keys.Length).ToArray();
         while (true)
         {
@@ -49,7 +50,8 @@ internal readonly record struct ChangeAudit(long Lost = 0, long Doubled = 0, lon
     private static ChangeAudit OfKey(Request[] writes, RespAnswer stored)
     {
         if (stored.Error is not null) return new ChangeAudit(Unreadable: 1);
-        var (value, acknowledged) = (Request.NumberIn(stored), writes.Where(write => write.Error is null).ToArray());
+        var value = Request.NumberIn(stored);
+        var acknowledged = writes.Where(write => write.Error is null).ToArray();
         if (writes[0].Kind is RequestKind.Increment or RequestKind.StrongIncrement)
         {
             return new ChangeAudit(

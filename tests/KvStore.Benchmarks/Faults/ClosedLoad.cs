@@ -12,7 +12,8 @@ internal static class ClosedLoad
     /// <summary>Runs the mix of commands at full speed, and counts the outcomes.</summary>
     public static (long Succeeded, long Failed) Run(IReadOnlyList<IPEndPoint> endpoints, int seconds)
     {
-        var (succeeded, failed) = (0L, 0L);
+        var succeeded = 0L;
+        var failed = 0L;
         OnEachConnection(new LoadLoop(Connections) { Seconds = seconds }, endpoints, (turns, plain, strong) =>
         {
             var random = new Random(turns.Client);

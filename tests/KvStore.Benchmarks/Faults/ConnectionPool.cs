@@ -21,7 +21,9 @@ internal sealed class ConnectionPool : IDisposable
 
     public ConnectionPool(IPEndPoint endpoint, bool isStrong, Stopwatch clock)
     {
-        (_endpoint, _isStrong, _clock) = (endpoint, isStrong, clock);
+        _endpoint = endpoint;
+        _isStrong = isStrong;
+        _clock = clock;
         for (var i = 0; i < OpenedInAdvance; i++) _idle.Push(AddSender(Request.Connect(endpoint, isStrong)));
     }
 

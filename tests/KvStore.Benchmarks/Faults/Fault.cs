@@ -71,7 +71,8 @@ internal sealed record Fault(string Name, string Title, Injection Injection, str
 
     private static Func<int> Stall(RealNode victim, int stoppedMilliseconds, int runningMilliseconds)
     {
-        var (healed, stops) = (new ManualResetEventSlim(), 0);
+        var healed = new ManualResetEventSlim();
+        var stops = 0;
         var thread = new Thread(() =>
         {
             do

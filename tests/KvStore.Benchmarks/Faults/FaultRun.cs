@@ -24,7 +24,8 @@ internal sealed class FaultRun(FaultPlan plan, Func<NodeGroup> newCluster, Packe
         var turn = _runs++ % cluster.Nodes.Count;
         var victim = cluster.Nodes[turn];
         var site = new FaultSite(victim, [.. cluster.Nodes.Skip(turn + 1), .. cluster.Nodes.Take(turn)], filter);
-        var (prefix, remarks) = ($"run{_runs}", new List<string>());
+        var prefix = $"run{_runs}";
+        var remarks = new List<string>();
         if (fault.NeedsKeysOnDisk) ClosedLoad.PutStringsOnDisk(cluster.Endpoints, prefix);
 
         var result = UnderLoad(cluster, fault, site, prefix, remarks);
@@ -51,14 +52,16 @@ internal sealed class FaultRun(FaultPlan plan, Func<NodeGroup> newCluster, Packe
         using var load = new OpenLoad(site.Healthy.Select(node => node.Ports.RespEndpoint), prefix, plan.Rate);
         Thread.Sleep(TimeSpan.FromSeconds(plan.Settle));
         while (cluster.SeesSlowNode() && load.Now < plan.Settle + RecoversWithinSeconds) Thread.Sleep(500);
-        var (baseline, reports) = (load.Now, cluster.SlowReports());
+        var baseline = load.Now;
+        var reports = cluster.SlowReports();
         Thread.Sleep(TimeSpan.FromSeconds(plan.Baseline));
         if (cluster.SeesSlowNode() || cluster.SlowReports() != reports) remarks.Add("**a node was slow before the fault**");
 
         var began = load.Now;
         var heal = fault.Begin(site);
         Thread.Sleep(TimeSpan.FromSeconds(plan.Seconds));
-        var (healed, hits) = (load.Now, heal());
+        var healed = load.Now;
+        var hits = heal();
         Thread.Sleep(TimeSpan.FromSeconds(plan.After));
         return new FaultResult(fault, load.Requests, baseline, began, healed, hits, default);
     }

@@ -16,9 +16,11 @@ internal static class HealthyRun
         using var cluster = new NodeSetup(plan.App).Start(size, directory, plan.PortOffset);
         StrongKeysBucket.CreateIn(cluster);
         ClosedLoad.Run(cluster.Endpoints, plan.WarmUp);
-        var (reportsBefore, electionsBefore) = (cluster.SlowReports(), cluster.Elections());
+        var reportsBefore = cluster.SlowReports();
+        var electionsBefore = cluster.Elections();
         var (succeeded, failed) = ClosedLoad.Run(cluster.Endpoints, plan.Healthy);
-        var (reports, elections) = (cluster.SlowReports() - reportsBefore, cluster.Elections() - electionsBefore);
+        var reports = cluster.SlowReports() - reportsBefore;
+        var elections = cluster.Elections() - electionsBefore;
         foreach (var node in cluster.Nodes) plan.Save($"{size}-nodes-healthy-node-{node.Number}", [node.Log]);
         return $"| {size} | {(double)succeeded / plan.Healthy:N0} | {Count(failed)} | {Count(reports)} | {Count(elections)} |";
     }

@@ -69,7 +69,8 @@ internal sealed record Request(int Number, RequestKind Kind, string Key, string 
             RequestKind.HashSet => connection.Call("HSET", Key, Field, Value()),
             _ => connection.Call("INCR", Key),
         };
-        (Error, Result) = (answer.Error, NumberIn(answer));
+        Error = answer.Error;
+        Result = NumberIn(answer);
     }
 
     /// <summary>Reads the current value of what this request wrote.</summary>

@@ -22,7 +22,9 @@ internal sealed class EventWriter : ReceivePersistentActor, IWithTimers
         Recover<byte[]>(_ => _recovered++);
         Command<Load>(load =>
         {
-            (_load, _requester, _written) = (load, Sender, 0);
+            _load = load;
+            _requester = Sender;
+            _written = 0;
             _until = Stopwatch.GetTimestamp() + load.Seconds * Stopwatch.Frequency;
             ScheduleNext();
         });

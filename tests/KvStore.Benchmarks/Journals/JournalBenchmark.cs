@@ -115,8 +115,8 @@ internal sealed class JournalBenchmark(Options options, string directory)
     {
         var seconds = options.Number("seconds", 1, 100);
         foreach (var kind in (string[])["tagged", "untagged"]) worker.Ask($"{kind} {options.Number("warmup", 1, 150)}");
-        var (untagged, tagged) =
-            (Median(() => worker.Ask($"untagged {seconds}")[0]), Median(() => worker.Ask($"tagged {seconds}")[0]));
+        var untagged = Median(() => worker.Ask($"untagged {seconds}")[0]);
+        var tagged = Median(() => worker.Ask($"tagged {seconds}")[0]);
         if (options.Flag("writes-only")) return new Result(name, untagged, tagged, Recovery: 0, new double[3], new double[3]);
         // The first query also warms up its code.
         var loaded = (worker.Ask($"follow {seconds} 0"), worker.Ask($"follow {seconds} 0")).Item2;

@@ -62,7 +62,8 @@ internal sealed class JournalWorker(ActorSystem system, string readJournal, Func
 
     private static JournalWorker Sharded(ActorSystem system, string readJournal, IShardAllocationStrategy? allocation = null)
     {
-        var (sharding, settings) = (ClusterSharding.Get(system), ClusterShardingSettings.Create(system));
+        var sharding = ClusterSharding.Get(system);
+        var settings = ClusterShardingSettings.Create(system);
         var region = sharding.Start(
             "writer", PropsOf, settings, KvSharding.Extractor(_ => null, id => id),
             allocation ?? sharding.DefaultShardAllocationStrategy(settings), PoisonPill.Instance);
@@ -120,7 +121,8 @@ internal sealed class JournalWorker(ActorSystem system, string readJournal, Func
 
     private async Task<double> Fill()
     {
-        var (writer, written) = (system.ActorOf(PropsOf("long")), 0L);
+        var writer = system.ActorOf(PropsOf("long"));
+        var written = 0L;
         while (written < RecoveredEvents) written = await writer.Ask<long>(new EventWriter.Fill(1000), Patience);
         await writer.GracefulStop(Patience);
         return written;

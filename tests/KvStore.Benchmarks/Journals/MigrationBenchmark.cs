@@ -29,7 +29,8 @@ internal sealed class MigrationBenchmark(Options options, NodeGroup cluster, Pos
 
     public static int Run(string[] arguments) => Options.Run("migration", Known, arguments, options =>
     {
-        var (offset, directory) = (options.Number("port-offset", 0, 50_000), Directory.CreateTempSubdirectory("kv-bench-"));
+        var offset = options.Number("port-offset", 0, 50_000);
+        var directory = Directory.CreateTempSubdirectory("kv-bench-");
         try
         {
             Console.WriteLine(MachineFacts.Collect().ToJsonString());
@@ -118,7 +119,8 @@ internal sealed class MigrationBenchmark(Options options, NodeGroup cluster, Pos
     /// <summary>The time includes the start of the process.</summary>
     private (double Rate, double PeakMiB) Kv(string step, int events, params string[] arguments)
     {
-        var (clock, peak) = (Stopwatch.StartNew(), 0.0);
+        var clock = Stopwatch.StartNew();
+        var peak = 0.0;
         string[] line =
         [
             Path.Combine(RequestsPlan.AppOf(options), "KvStore.Cli.dll"), "journal", .. arguments, "--json",
@@ -126,7 +128,8 @@ internal sealed class MigrationBenchmark(Options options, NodeGroup cluster, Pos
         ];
         using var kv = Process.Start(new ProcessStartInfo("dotnet", line) { RedirectStandardOutput = true })!;
         while (!kv.WaitForExit(50)) peak = Math.Max(peak, PeakMiB(kv.Id));
-        var (seconds, output) = (clock.Elapsed.TotalSeconds, kv.StandardOutput.ReadToEnd());
+        var seconds = clock.Elapsed.TotalSeconds;
+        var output = kv.StandardOutput.ReadToEnd();
         if (kv.ExitCode != 0 || !output.Contains($"\"events\":{_events},", StringComparison.Ordinal))
             throw new IOException(output);
         Report.Row(step, events == 0 ? "" : $"{events / seconds:N0}", $"{seconds:F1}", $"{peak:F0}");

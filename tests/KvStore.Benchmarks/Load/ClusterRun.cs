@@ -83,7 +83,8 @@ internal sealed class ClusterRun(ClusterPlan plan, LoadClients clients, int conn
 
     private RespAnswer IncrementPair(RespLoadClient connection, long tag)
     {
-        var (one, other) = ($"{{{tag}}}a", $"{{{tag}}}b");
+        var one = $"{{{tag}}}a";
+        var other = $"{{{tag}}}b";
         return plan.Mix == "t" ? connection.IncrementInTransaction(one, other) : connection.IncrementInScript(one, other);
     }
 

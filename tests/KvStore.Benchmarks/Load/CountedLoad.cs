@@ -10,7 +10,8 @@ internal static class CountedLoad
     /// <summary>Returns the operations that succeeded in each second.</summary>
     public static long[] Run(IReadOnlyList<IPEndPoint> endpoints, int connections, int seconds)
     {
-        var (counts, zeta) = (new long[seconds], KeyChooser.Zeta(Keys));
+        var counts = new long[seconds];
+        var zeta = KeyChooser.Zeta(Keys);
         var load = new LoadLoop(connections) { Seconds = seconds };
         load.Run(turns =>
         {

@@ -21,7 +21,9 @@ internal sealed class KeyChooser
     /// shared.</param>
     public KeyChooser(long count, bool isZipfian, double zeta, ulong seed)
     {
-        (_count, _isZipfian, _zeta) = (count, isZipfian, zeta);
+        _count = count;
+        _isZipfian = isZipfian;
+        _zeta = zeta;
         _random = new BenchRandom(seed);
         _alpha = 1 / (1 - Theta);
         _eta = (1 - Math.Pow(2.0 / count, 1 - Theta)) / (1 - Zeta(2) / zeta);

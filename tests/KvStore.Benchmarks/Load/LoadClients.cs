@@ -9,7 +9,11 @@ internal sealed class LoadClients : IAsyncDisposable
     private readonly ClusterPlan _plan;
     private readonly KvClient? _client;
 
-    private LoadClients(ClusterPlan plan, KvClient? client) => (_plan, _client) = (plan, client);
+    private LoadClients(ClusterPlan plan, KvClient? client)
+    {
+        _plan = plan;
+        _client = client;
+    }
 
     /// <exception cref="KvConnectException">The .NET client found no node.</exception>
     public static async Task<LoadClients> Open(ClusterPlan plan) =>

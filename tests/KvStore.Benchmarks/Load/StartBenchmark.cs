@@ -48,16 +48,18 @@ internal static class StartBenchmark
 
     private static List<StartResult> Measure(Options options)
     {
-        var (seconds, connections) =
-            (options.Number("seconds", StartResult.ColdSeconds, 3600), options.Number("connections", 1, 1000));
-        var (rounds, starts) = (options.Number("rounds", 1, 100), options.Number("starts", 1, 100));
+        var seconds = options.Number("seconds", StartResult.ColdSeconds, 3600);
+        var connections = options.Number("connections", 1, 1000);
+        var rounds = options.Number("rounds", 1, 100);
+        var starts = options.Number("starts", 1, 100);
         var offset = options.Number("port-offset", 0, 50_000);
         var results = new List<StartResult>();
         foreach (var name in Enumerable.Repeat(options.Text("kv").Split(','), rounds).SelectMany(names => names))
         {
             Console.Error.WriteLine($"measuring {name}");
             var restarts = name.StartsWith(RestartPrefix, StringComparison.Ordinal);
-            var (kv, times) = (restarts ? name[RestartPrefix.Length..] : name, new List<double>());
+            var kv = restarts ? name[RestartPrefix.Length..] : name;
+            var times = new List<double>();
             // A checkout builds on its first call, which is not part of a start.
             Programs.Execute(kv, "--version");
             while (times.Count < starts)
@@ -77,7 +79,8 @@ internal static class StartBenchmark
     private static async Task<double[]> Restart(RealCluster cluster, int starts)
     {
         await cluster.Down();
-        var (nodes, times) = (Enumerable.Range(1, Nodes).Select(number => cluster.Add(number)).ToList(), new double[starts]);
+        var nodes = Enumerable.Range(1, Nodes).Select(number => cluster.Add(number)).ToList();
+        var times = new double[starts];
         for (var start = 0; start < starts; start++)
         {
             if (start > 0) await Task.WhenAll(nodes.Select(node => node.Stop()));

@@ -60,8 +60,10 @@ internal sealed class OverloadRun(Options options, string directory)
         var lasting = Overload(cluster, policy, _seconds);
         var end = Events(cluster);
         var errors = string.Join(", ", _errors.Select(error => $"{error.Value:N0} {error.Key}").DefaultIfEmpty("none"));
-        var (best, rate) = (References.Max(load => rounds[load].Average(RateOf)), rounds[Flood].Average(RateOf));
-        var (usual, single) = (rounds[References[0]].Average(run => run.P99), rounds[Flood].Average(run => run.P99));
+        var best = References.Max(load => rounds[load].Average(RateOf));
+        var rate = rounds[Flood].Average(RateOf);
+        var usual = rounds[References[0]].Average(run => run.P99);
+        var single = rounds[Flood].Average(run => run.P99);
         return $"{best:N0} | {rate:N0} | {rate / best:F2} | {usual:F1} | {single:F1} | {single / usual:F1} | "
             + $"{RateOf(lasting):N0} | {lasting.P99:F1} | {end.Elections - start.Elections:N0} | {end.Hints - start.Hints:N0} | "
             + errors;

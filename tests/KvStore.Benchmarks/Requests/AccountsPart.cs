@@ -15,7 +15,8 @@ internal static class AccountsPart
 
     public static void Print(Testbed testbed)
     {
-        var (plan, cluster) = (testbed.Plan, testbed.SharedCluster());
+        var plan = testbed.Plan;
+        var cluster = testbed.SharedCluster();
         var password = RandomNumberGenerator.GetHexString(32);
         using (var admin = new RespConnection(cluster.Endpoints[0]) { ReplyWithin = TimeSpan.FromSeconds(30) })
         {

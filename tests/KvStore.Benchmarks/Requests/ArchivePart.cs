@@ -22,7 +22,8 @@ internal static class ArchivePart
         Report.Heading(heading);
         Report.Row("figure", "measured", "at most");
         Console.WriteLine("|---|---:|---:|");
-        var (plan, archive) = (testbed.Plan, Path.Combine(testbed.Folder, "archive"));
+        var plan = testbed.Plan;
+        var archive = Path.Combine(testbed.Folder, "archive");
         var (before, after) = Record(testbed, archive);
         var alone = Restore(before);
         Report.Row($"restore of {plan.Keys:N0} keys, s", $"{alone.Seconds:F1}", "");
@@ -81,7 +82,8 @@ internal static class ArchivePart
     /// <summary>Sends one MSET for each tag, in random order. Returns the bytes of the keys and values.</summary>
     private static long WriteEachKey(NodeGroup source, int keys)
     {
-        var (tags, bytes) = (Enumerable.Range(0, keys).Chunk(KeysPerTag).ToArray(), 0L);
+        var tags = Enumerable.Range(0, keys).Chunk(KeysPerTag).ToArray();
+        var bytes = 0L;
         new Random(1).Shuffle(tags);
         new LoadLoop(Connections).Run(turns =>
         {
@@ -110,7 +112,8 @@ internal static class ArchivePart
             using var connection = new RespConnection(source.Endpoints[turns.Client % 3]);
             for (var random = new Random(turns.Client); turns.Next();)
             {
-                var (key, value) = (KeyOf(random.Next(plan.Keys)), Sessions.Value(random));
+                var key = KeyOf(random.Next(plan.Keys));
+                var value = Sessions.Value(random);
                 if (connection.Call("SET", key, value).Error is null) Interlocked.Add(ref bytes, key.Length + value.Length);
             }
         });

@@ -18,8 +18,10 @@ internal static class BlockedClientsPart
         // A new cluster, because the shared one still has background work from its loads.
         using var cluster = testbed.StartCluster(testbed.Plan.App, 3);
         Testbed.WaitUntilServing(cluster);
-        var (plan, own) = (testbed.Plan, Subject.Of(Testbed.ThisBuild, testbed.Plan, cluster));
-        var (settling, seconds) = (Math.Min(plan.WarmUp, LongestSettling), plan.Rounds * plan.Seconds);
+        var plan = testbed.Plan;
+        var own = Subject.Of(Testbed.ThisBuild, testbed.Plan, cluster);
+        var settling = Math.Min(plan.WarmUp, LongestSettling);
+        var seconds = plan.Rounds * plan.Seconds;
         Report.Heading(Heading);
         Report.Row("system", "keys", "all servers", "above idle", "seconds to serve all");
         Console.WriteLine("|---|---:|---:|---:|---:|");
@@ -53,7 +55,8 @@ internal static class BlockedClientsPart
     private static TimeSpan Serve(Subject subject, Connections clients, int keys)
     {
         using var pusher = new RespConnection(subject.EndpointOf(0));
-        var (clock, elements) = (Stopwatch.StartNew(), Enumerable.Repeat("job", Clients / keys).ToArray());
+        var clock = Stopwatch.StartNew();
+        var elements = Enumerable.Repeat("job", Clients / keys).ToArray();
         foreach (var pipeline in Enumerable.Range(0, keys).Chunk(100))
         {
             pusher.Send([.. pipeline.SelectMany(key => Encode(["LPUSH", KeyOf(key), .. elements]))]);

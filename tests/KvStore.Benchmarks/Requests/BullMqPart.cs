@@ -10,7 +10,8 @@ internal static class BullMqPart
     public static void Print(Testbed testbed)
     {
         var heading = $"BullMQ with {WaitingJobs:N0} waiting jobs";
-        var (plan, script) = (testbed.Plan, Path.Combine(RequestsPlan.Artifacts, "real-clients", "bullmq-rate.mjs"));
+        var plan = testbed.Plan;
+        var script = Path.Combine(RequestsPlan.Artifacts, "real-clients", "bullmq-rate.mjs");
         if (!File.Exists(script))
         {
             Console.WriteLine($"\n{heading}: **not run**, because BullMQ is not installed. Run eng/install-test-tools.");

@@ -27,7 +27,9 @@ internal sealed class CommandTemplate
             from command in commands
             let words = command.Split(' ')
             select $"*{words.Length}\r\n{string.Concat(words.Select(word => $"${word.Length}\r\n{word}\r\n"))}");
-        (Name, Replies, _bytes) = (commands[0].Split(' ')[0], commands.Length, Encoding.ASCII.GetBytes(text));
+        Name = commands[0].Split(' ')[0];
+        Replies = commands.Length;
+        _bytes = Encoding.ASCII.GetBytes(text);
         _noiseAt = Find(Noise);
         _memberAt = Find(Member);
         var keysAt = new List<int>();

@@ -16,7 +16,8 @@ internal static class DotnetLoad
     public static LoadResult RunFor(KvClient client, Subject subject, int keys, int seconds)
     {
         using var load = new DotnetLoadClient(client);
-        var (clock, value) = (Stopwatch.StartNew(), new byte[CommandTemplate.ValueBytes]);
+        var clock = Stopwatch.StartNew();
+        var value = new byte[CommandTemplate.ValueBytes];
         long done = 0, failed = 0;
         Task.WhenAll(Enumerable.Range(0, Callers).Select(_ => Call())).GetAwaiter().GetResult();
         if (failed > 0) subject.CountErrors("failed", failed);

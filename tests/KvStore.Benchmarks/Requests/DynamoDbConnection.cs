@@ -39,7 +39,9 @@ internal sealed class DynamoDbConnection : IDisposable
             $"POST / HTTP/1.1\r\nHost: {_host}\r\n{Headers}X-Amz-Target: DynamoDB_20120810.{operation}\r\n"
             + $"Content-Length: {body.Length}\r\n\r\n", _output);
         var length = head + Encoding.ASCII.GetBytes(body, _output.AsSpan(head));
-        (_received, _end, SentAt) = (0, 0, Stopwatch.GetTimestamp());
+        _received = 0;
+        _end = 0;
+        SentAt = Stopwatch.GetTimestamp();
         Socket.Send(_output.AsSpan(0, length));
     }
 
@@ -49,13 +51,15 @@ internal sealed class DynamoDbConnection : IDisposable
         var read = Socket.Receive(_input.AsSpan(_received));
         if (read == 0) throw new IOException($"The server at {_host} closed a connection.");
         var input = _input.AsSpan(0, _received += read);
-        if (_end == 0 && input.IndexOf("\r\n\r\n"u8) is >= 0 and var headers)
+        var headers = _end == 0 ? input.IndexOf("\r\n\r\n"u8) : -1;
+        if (headers >= 0)
         {
             var name = "Content-Length: "u8;
-            if (input.IndexOf(name) is not (>= 0 and var at)
-                || !Utf8Parser.TryParse(input[(at + name.Length)..], out int n, out _))
+            var at = input.IndexOf(name);
+            if (at < 0 || !Utf8Parser.TryParse(input[(at + name.Length)..], out int n, out _))
                 throw new IOException($"A reply of {_host} has no Content-Length.");
-            (_bodyStart, _end) = (headers + 4, headers + 4 + n);
+            _bodyStart = headers + 4;
+            _end = headers + 4 + n;
         }
         return _end > 0 && _received >= _end;
     }

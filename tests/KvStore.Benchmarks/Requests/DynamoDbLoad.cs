@@ -35,7 +35,9 @@ internal sealed record DynamoDbLoad(string Operation, Func<int, string> Body, in
 
     private LoadResult Run(Subject subject, Func<int?> next, Action<int>? onFailure = null)
     {
-        var (latencies, expected, numbers) = (new LatencyHistogram(), Encoding.ASCII.GetBytes(Expected), new int[Connections]);
+        var latencies = new LatencyHistogram();
+        var expected = Encoding.ASCII.GetBytes(Expected);
+        var numbers = new int[Connections];
         var all = Enumerable.Range(0, Connections).Select(i => new DynamoDbConnection(subject.EndpointOf(i))).ToList();
         var seconds = PolledLoad.Run(all.ConvertAll(connection => connection.Socket), SendNext, Receive);
         all.ForEach(connection => connection.Dispose());

@@ -73,7 +73,8 @@ internal static class DynamoDbPart
     private static void Transactions(RequestsPlan plan, Subject own)
     {
         CreateTable(own, "transacted");
-        var (put, next) = (Put("transacted", plan.Keys, _ => ""), 0);
+        var put = Put("transacted", plan.Keys, _ => "");
+        var next = 0;
         var transaction = new DynamoDbLoad("TransactWriteItems", _ => $$"""
             {"ClientRequestToken":"{{Guid.NewGuid()}}","TransactItems":[{{Action()}},{{Action()}}]}
             """, Count: 1, "{}");
@@ -146,7 +147,8 @@ internal static class DynamoDbPart
         var delays = new LatencyHistogram();
         for (var clock = Stopwatch.StartNew(); clock.Elapsed.TotalSeconds < seconds;)
         {
-            var (value, sent) = ($$"""{"S":"{{Guid.NewGuid():N}}"}""", Stopwatch.StartNew());
+            var value = $$"""{"S":"{{Guid.NewGuid():N}}"}""";
+            var sent = Stopwatch.StartNew();
             writer.Call("PutItem", $$"""{"TableName":"indexed","Item":{"p":{{value}},"s":{"N":"0"},"g":{{value}} } }""");
             var query = $$"""
                 {"TableName":"indexed","IndexName":"by-g","KeyConditionExpression":"g = :g",

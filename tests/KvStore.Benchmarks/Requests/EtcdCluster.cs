@@ -26,7 +26,8 @@ internal sealed class EtcdCluster : IDisposable
     {
         string UrlOf(int number) => $"http://{IPAddress.Loopback}:{firstPort + number}";
         var all = string.Join(',', Enumerable.Range(0, Members).Select(i => $"m{i}={UrlOf(Members + i)}"));
-        (_directory, _urls) = (directory, [.. Enumerable.Range(0, Members).Select(UrlOf)]);
+        _directory = directory;
+        _urls = [.. Enumerable.Range(0, Members).Select(UrlOf)];
         _members =
         [
             .. Enumerable.Range(0, Members).Select(i => new ChildProcess(
@@ -76,7 +77,8 @@ internal sealed class EtcdCluster : IDisposable
 
     private LoadResult Run(LoadLoop load, Func<LoadTurns, (int Key, bool IsRead)?> next, Action<long> onErrors)
     {
-        var (latencies, errors) = (new LatencyHistogram(), 0L);
+        var latencies = new LatencyHistogram();
+        var errors = 0L;
         load.Start(async turns =>
         {
             while (await turns.NextAsync() && next(turns) is var (key, isRead))

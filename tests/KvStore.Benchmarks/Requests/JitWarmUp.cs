@@ -13,7 +13,8 @@ internal static class JitWarmUp
     /// <param name="turn">Runs the load for <see cref="TurnSeconds"/>, and returns the seconds spent on compiling.</param>
     public static void Run(string what, int maxSeconds, Func<double> turn)
     {
-        var (clock, share) = (Stopwatch.StartNew(), 1.0);
+        var clock = Stopwatch.StartNew();
+        var share = 1.0;
         // A compiler also pauses while the runtime counts calls.
         for (var quiet = 0; quiet < 2 && clock.Elapsed.TotalSeconds < maxSeconds; quiet = share < QuietShare ? quiet + 1 : 0)
             share = turn() / TurnSeconds;

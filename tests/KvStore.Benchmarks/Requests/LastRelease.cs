@@ -17,7 +17,8 @@ internal static class LastRelease
     /// <summary>Builds the release from the repository's history, unless that has been done.</summary>
     public static void Build()
     {
-        var (archive, stamp) = (Path.Combine(Folder, "sources.tar"), Path.Combine(Folder, "built"));
+        var archive = Path.Combine(Folder, "sources.tar");
+        var stamp = Path.Combine(Folder, "built");
         if (File.Exists(stamp)) return;
         Console.Error.WriteLine($"building {Name} in {Folder}");
         Directory.CreateDirectory(Folder);

@@ -54,7 +54,8 @@ internal sealed class LoadConnection(IPEndPoint endpoint, int depth, LatencyHist
         var nanoseconds = (long)Stopwatch.GetElapsedTime(_sentAt).TotalNanoseconds;
         while (_connection.TryRead(out var reply)) Count(reply.Span, nanoseconds);
         if (_operations == 0 || _finished < _operations) return false;
-        (_operations, _finished) = (0, 0);
+        _operations = 0;
+        _finished = 0;
         return true;
     }
 
@@ -70,7 +71,8 @@ internal sealed class LoadConnection(IPEndPoint endpoint, int depth, LatencyHist
         }
         if (_finished == _operations) throw new IOException($"The server at {endpoint} sent more replies than expected.");
         // EXEC returns the error of one of its commands as an element.
-        if (reply[0] == '*' && reply.IndexOf("\n-"u8) is >= 0 and var error) reply = reply[(error + 1)..];
+        var error = reply[0] == '*' ? reply.IndexOf("\n-"u8) : -1;
+        if (error >= 0) reply = reply[(error + 1)..];
         // Every key has been written, so a GET that finds none has failed, and would make reads look cheaper than they are.
         if (reply[0] == '-' || reply.StartsWith("$-1"u8) || reply.StartsWith("*-1"u8))
         {

@@ -12,8 +12,10 @@ internal sealed partial class PipeLoad(string client, string file)
 
     public static PipeLoad Create(string client, string directory, int keys)
     {
-        var (file, random) = (Path.Combine(directory, "pipe.resp"), new Random(1));
-        var (order, command) = (Enumerable.Range(0, keys).ToArray(), new byte[CommandTemplate.Set.Length]);
+        var file = Path.Combine(directory, "pipe.resp");
+        var random = new Random(1);
+        var order = Enumerable.Range(0, keys).ToArray();
+        var command = new byte[CommandTemplate.Set.Length];
         random.Shuffle(order);
         using var output = File.Create(file);
         foreach (var key in order)
@@ -41,7 +43,8 @@ internal sealed partial class PipeLoad(string client, string file)
         var (output, seconds) = Programs.Execute("sh", "-c", Script, client, $"{server.Address}", $"{server.Port}", file);
         if (Summary().Match(output) is not { Success: true } summary)
             throw new IOException($"{client} failed with {subject.Name}: {output[^Math.Min(output.Length, 500)..]}");
-        var (errors, replies) = (Number(summary.Groups[1]), Number(summary.Groups[2]));
+        var errors = Number(summary.Groups[1]);
+        var replies = Number(summary.Groups[2]);
         if (errors > 0) subject.CountErrors("failed writes", errors);
         return new LoadResult(replies - errors, seconds, double.NaN);
     }

@@ -22,7 +22,8 @@ internal static class PubSubPart
 
     public static void Print(Testbed testbed) => testbed.BesideRedis(Heading, redis =>
     {
-        var (plan, own) = (testbed.Plan, testbed.SharedCluster());
+        var plan = testbed.Plan;
+        var own = testbed.SharedCluster();
         foreach (var depth in Depths) Run(own, depth, plan.WarmUp / 4);
         Report.ComparisonHead(Heading, own.Name, redis.Name);
         foreach (var depth in Depths)
@@ -39,7 +40,8 @@ internal static class PubSubPart
     private static LoadResult Run(Subject subject, int depth, int seconds)
     {
         // A new channel, because the subscribers of the previous run may still be counted.
-        var (channel, text) = ($"news:{Stopwatch.GetTimestamp()}", new string('x', CommandTemplate.ValueBytes));
+        var channel = $"news:{Stopwatch.GetTimestamp()}";
+        var text = new string('x', CommandTemplate.ValueBytes);
         using Connections subscribers = new(subject, Subscribers), publishers = new(subject, Publishers);
         var confirmation = Encoding.ASCII.GetBytes($"*3\r\n$9\r\nsubscribe\r\n${channel.Length}\r\n{channel}\r\n:1\r\n");
         foreach (var subscriber in subscribers.All) subscriber.Send(Encode("SUBSCRIBE", channel));
@@ -48,7 +50,8 @@ internal static class PubSubPart
         var pipeline = Repeat(Encode("PUBLISH", channel, text), depth);
         var replies = Repeat(Encoding.ASCII.GetBytes($":{Subscribers}\r\n"), depth);
         var messages = Repeat(Encode("message", channel, text), Publishers * depth);
-        var (clock, delivered) = (Stopwatch.StartNew(), 0L);
+        var clock = Stopwatch.StartNew();
+        var delivered = 0L;
         for (; clock.Elapsed.TotalSeconds < seconds; delivered += Publishers * depth * Subscribers)
         {
             foreach (var publisher in publishers.All) publisher.Send(pipeline);

@@ -7,7 +7,8 @@ internal static class ReleasePart
 
     public static void Print(Testbed testbed)
     {
-        var (plan, own) = (testbed.Plan, testbed.SharedCluster());
+        var plan = testbed.Plan;
+        var own = testbed.SharedCluster();
         using var cluster = testbed.StartCluster(plan.Beside ?? LastRelease.App, 3);
         var other = testbed.Warm(LastRelease.Name, cluster);
         Report.ComparisonHead($"`GET` and `SET` on three nodes, beside release {other.Name}", own.Name, other.Name);

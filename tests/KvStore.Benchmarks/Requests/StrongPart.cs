@@ -151,7 +151,9 @@ internal static class StrongPart
 
     private static (double SlowestMilliseconds, int Errors) Increment(RespConnection connection, int seconds)
     {
-        var (clock, slowest, errors) = (Stopwatch.StartNew(), 0.0, 0);
+        var clock = Stopwatch.StartNew();
+        var slowest = 0.0;
+        var errors = 0;
         for (var i = 0; clock.Elapsed.TotalSeconds < seconds; i++)
         {
             var sent = clock.Elapsed;

@@ -35,7 +35,8 @@ internal sealed class Testbed(RequestsPlan plan, string directory) : IDisposable
     public void StopSharedCluster()
     {
         _sharedCluster?.Dispose();
-        (_sharedCluster, _shared) = (null, null);
+        _sharedCluster = null;
+        _shared = null;
     }
 
     public NodeGroup StartCluster(string app, int size, string settings = "", bool servesDynamoDb = false) => Start(

@@ -16,7 +16,8 @@ internal static class TransactionsPart
 
     public static void Print(Testbed testbed) => testbed.BesideRedis(Heading, redis =>
     {
-        var (plan, own) = (testbed.Plan, testbed.SharedCluster());
+        var plan = testbed.Plan;
+        var own = testbed.SharedCluster();
         var loads = (
             from shape in (Workload[])[Workload.Concurrent, Workload.Sequential]
             from kind in Kinds

@@ -23,7 +23,8 @@ internal static class WakeUpPart
 
     public static void Print(Testbed testbed) => testbed.BesideRedis(Heading, redis =>
     {
-        var (plan, own) = (testbed.Plan, testbed.SharedCluster());
+        var plan = testbed.Plan;
+        var own = testbed.SharedCluster();
         WarmUp(own, plan.WarmUp / 2);
         foreach (var subject in (Subject[])[own, redis])
         {
@@ -49,7 +50,8 @@ internal static class WakeUpPart
     private static LoadResult Run(Subject subject, Operation operation, int seconds, int firstKey = 0)
     {
         using var connections = new Connections(subject, 3);
-        var (latencies, clock) = (new LatencyHistogram(), Stopwatch.StartNew());
+        var latencies = new LatencyHistogram();
+        var clock = Stopwatch.StartNew();
         for (var i = 0; clock.Elapsed.TotalSeconds < seconds; i++)
         {
             var latency = operation(connections.All[i % 3], connections.All[(i + 1) % 3], firstKey + (i % Keys));
@@ -63,7 +65,8 @@ internal static class WakeUpPart
 
     private static TimeSpan WakeUp(RespConnection writer, RespConnection waiter, int key)
     {
-        var (push, popped) = (Encode("LPUSH", $"queue:{key}", Value), Encode($"queue:{key}", Value));
+        var push = Encode("LPUSH", $"queue:{key}", Value);
+        var popped = Encode($"queue:{key}", Value);
         waiter.Send(Encode("BRPOP", $"queue:{key}", "0"));
         var latency = Time(writer, push, waiter, popped);
         writer.Expect(":1\r\n"u8);

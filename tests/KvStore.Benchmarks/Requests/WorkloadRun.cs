@@ -22,7 +22,8 @@ internal sealed class WorkloadRun : IDisposable
     /// <summary>Opens the connections, to each endpoint in turn.</summary>
     public WorkloadRun(IReadOnlyList<IPEndPoint> endpoints, Workload workload, int keys, Action<string> onError)
     {
-        (_workload, _keys) = (workload, keys);
+        _workload = workload;
+        _keys = keys;
         if (workload.IsZipfian) _zipfianKeys = new KeyChooser(keys, isZipfian: true, KeyChooser.Zeta(keys), _random.Next());
         _connections = new LoadConnection[workload.Connections];
         for (var i = 0; i < _connections.Length; i++)

@@ -77,7 +77,8 @@ internal sealed class SiteClient(RealNode node, SiteRequestKind kind) : IDisposa
     {
         _redis?.Dispose();
         _tables?.Dispose();
-        (_redis, _tables) = (null, null);
+        _redis = null;
+        _tables = null;
     }
 
     private void PutItem(string key) => Tables.Call("PutItem", $$"""{ {{Table}},"Item":{"p":{"S":"{{key}}"},"n":{"N":"1"} } }""");

@@ -12,10 +12,12 @@ internal static class SiteJitterPart
     public static async Task Run(SiteTestbed testbed)
     {
         var cluster = await testbed.WarmCluster();
-        var (electionsBefore, reportsBefore) = (cluster.Group.Elections(), cluster.Group.SlowReports());
+        var electionsBefore = cluster.Group.Elections();
+        var reportsBefore = cluster.Group.SlowReports();
         await cluster.SetDelay(RoundTripsMs, JitterMs);
         var requests = await testbed.StartLoad(cluster.Group.Nodes, testbed.JitterSeconds).Finish();
-        var (elections, reports) = (cluster.Group.Elections() - electionsBefore, cluster.Group.SlowReports() - reportsBefore);
+        var elections = cluster.Group.Elections() - electionsBefore;
+        var reports = cluster.Group.SlowReports() - reportsBefore;
         await cluster.SetDelay(RoundTripsMs);
 
         Console.WriteLine($"\n| {testbed.Nodes} nodes | elections | reports of a slow node | slowest request | errors |");

@@ -50,7 +50,8 @@ internal sealed class SiteLoad
     /// <summary>Reads every written key once, through one node.</summary>
     public ChangeAudit Audit(RealNode node)
     {
-        var (lost, doubled) = (0, 0);
+        var lost = 0;
+        var doubled = 0;
         foreach (var kind in _requests.Where(request => request.IsWrite).GroupBy(request => request.Kind))
         {
             var unread = new ConcurrentQueue<SiteRequest>(kind);

@@ -42,7 +42,8 @@ internal static class SiteLossPart
             Console.Error.WriteLine(
                 $"{last.Due - lostAt:F2} s: {last.Kind} at node {last.Node.Number}, {last.Milliseconds:N0} ms {last.Error}");
         }
-        var (outage, audit) = (affected.Select(request => request.Ended - lostAt).DefaultIfEmpty().Max(), load.Audit(others[0]));
+        var outage = affected.Select(request => request.Ended - lostAt).DefaultIfEmpty().Max();
+        var audit = load.Audit(others[0]);
         return $"| {site} is {(isCut ? "cut off" : "killed")} | {FaultResult.Marked($"{outage:F1} s", outage <= TargetSeconds)} "
             + $"| {SiteRequest.Percentile(requests, 1):N0} ms | {SiteRequest.Errors(requests)} "
             + $"| {FaultResult.Marked($"{audit}", audit.IsClean)} |";

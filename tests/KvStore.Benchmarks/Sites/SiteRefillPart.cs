@@ -13,7 +13,8 @@ internal static class SiteRefillPart
 
     public static async Task Run(SiteTestbed testbed)
     {
-        var (lost, size) = (testbed.Options.Text("lose").Split(','), testbed.Options.Number("refill-mib", 1, 100_000));
+        var lost = testbed.Options.Text("lose").Split(',');
+        var size = testbed.Options.Number("refill-mib", 1, 100_000);
         Console.WriteLine($"\n| {testbed.Nodes} nodes, {size} MiB | site | refill | without delay | share of that rate |");
         Console.WriteLine("|---|---|--:|--:|--:|");
         foreach (var bucket in testbed.Options.Text("refill-buckets").Split(','))
@@ -64,7 +65,8 @@ internal static class SiteRefillPart
         var lost = cluster.NodesOf(site).First(node => node.IsRunning);
         await lost.Kill();
         var via = cluster.Group.Nodes.First(node => node.IsRunning);
-        var (oldId, newId) = (NodeGroup.IdOf(lost.Number), NodeGroup.IdOf(cluster.Group.Nodes.Count + 1));
+        var oldId = NodeGroup.IdOf(lost.Number);
+        var newId = NodeGroup.IdOf(cluster.Group.Nodes.Count + 1);
         var added = testbed.Setup.Join(cluster, site, $"kv-store.node.id = \"{newId}\"", via.Number);
         await Waiting.Until(() => Lists("newcomers", newId), "the new node asks to join");
         ProcessorLoad.AwaitIdle();

@@ -119,7 +119,9 @@ public sealed class AccountCommandsSpec(AccountCommandsSpec.OpenNode node) : ICl
     [Fact]
     public async Task A_file_to_revoke_may_have_issuers_but_no_second_certificate()
     {
-        var (first, second, both) = ($"{node.Folder}/first.pem", $"{node.Folder}/second.pem", $"{node.Folder}/both.pem");
+        var first = $"{node.Folder}/first.pem";
+        var second = $"{node.Folder}/second.pem";
+        var both = $"{node.Folder}/both.pem";
         node.Authority.IssueBy(node.Folder, "first", issuer: "applications", TestAuthority.ClientUse);
         node.Authority.Issue(node.Folder, "second", isClient: true);
         await File.WriteAllLinesAsync(both, [await File.ReadAllTextAsync(first), await File.ReadAllTextAsync(second)]);

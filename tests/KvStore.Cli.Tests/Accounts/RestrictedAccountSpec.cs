@@ -76,7 +76,8 @@ public sealed class RestrictedAccountSpec(AccountsFixture node) : IClassFixture<
     [Fact]
     public async Task Kv_up_needs_no_login()
     {
-        var (directory, layout) = (ClusterDirectory.At(_file), ClusterLayout.New(1, portOffset: 0, hasTls: false));
+        var directory = ClusterDirectory.At(_file);
+        var layout = ClusterLayout.New(1, portOffset: 0, hasTls: false);
         var started = ProcessIdentity.Of(Environment.ProcessId)!.Value.Started;
         var entry = layout.Nodes[0] with { Id = $"{node.Node.Settings.Id}", HttpPort = node.HttpPort };
         directory.Save(layout.With(entry with { Pid = Environment.ProcessId, ProcessStarted = started }));

@@ -88,7 +88,8 @@ public sealed class ArchiveFollowerSpec : IDisposable
         await _cluster.Round("a");
         foreach (var (first, second) in new[] { (true, false), (true, true), (false, false) })
         {
-            (_cluster.Nodes[0].IsAway, _cluster.Nodes[1].IsAway) = (first, second);
+            _cluster.Nodes[0].IsAway = first;
+            _cluster.Nodes[1].IsAway = second;
             Assert.Equal(await _cluster.Round("b"), _cluster.Stored.OpenRunOf(_cluster.Nodes[2].Id)!.Sealed?.Time);
         }
     }
@@ -142,7 +143,8 @@ public sealed class ArchiveFollowerSpec : IDisposable
     {
         await _cluster.Round("a", rounds: 2);
         using var former = _cluster.Nodes[0];
-        var (copy, run) = (former.Files.Clone(), _cluster.Stored.OpenRunOf(former.Id)!.Id);
+        var copy = former.Files.Clone();
+        var run = _cluster.Stored.OpenRunOf(former.Id)!.Id;
         await _cluster.Round("b", rounds: 3);
         _cluster.Time.Advance(TimeSpan.FromMinutes(1));
         _cluster.Nodes[0] = new FollowedCluster.Machine(_cluster, former.Id, copy);
@@ -203,7 +205,8 @@ public sealed class ArchiveFollowerSpec : IDisposable
     {
         var time = await _cluster.Round("a", rounds: 4);
         var nodes = CutPlan.At(_cluster.Folder, _cluster.Stored, time)!.Nodes;
-        var (node, chunks) = (nodes[0], nodes[0].Chunks);
+        var node = nodes[0];
+        var chunks = nodes[0].Chunks;
         Refused(node with { Chunks = [chunks[0], chunks[2]] });
         Refused(node with { Chunks = [chunks[1], chunks[2]] });
         Refused(node with { Chunks = nodes[1].Chunks });

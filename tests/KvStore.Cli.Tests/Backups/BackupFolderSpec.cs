@@ -18,7 +18,9 @@ public sealed class BackupFolderSpec
     public async Task After_a_kill_or_a_power_cut_at_any_step_every_backup_is_intact_and_the_next_one_is_made()
     {
         using var cluster = new DiskCluster(1);
-        var (disk, had, crashes) = (cluster.Disk, 0, new List<(MemoryFileSystem Disk, int Had)>());
+        var disk = cluster.Disk;
+        var had = 0;
+        var crashes = new List<(MemoryFileSystem Disk, int Had)>();
         var watched = new FaultyFileSystem(disk)
         {
             Done = call =>

@@ -15,7 +15,8 @@ public sealed class BackupLeaseSpec : IDisposable
     [Fact]
     public async Task A_leased_backup_stays_readable_and_is_pruned_after_its_last_reader_ends()
     {
-        var (leased, other) = (await BackUp("first"), await BackUp("second"));
+        var leased = await BackUp("first");
+        var other = await BackUp("second");
         using var first = BackupLease.Take(_cluster.Folder, leased);
         using var second = BackupLease.Take(_cluster.Folder, leased);
         await BackUp("third");
@@ -86,7 +87,8 @@ public sealed class BackupLeaseSpec : IDisposable
     [SupportedOSPlatform("linux")]
     public void On_disk_a_shared_lock_needs_no_write_access_and_excludes_only_the_exclusive_lock()
     {
-        var (files, path) = (RealFileSystem.Instance, Path.Combine(_cluster.Nodes[0].Path, "manifest.json"));
+        var files = RealFileSystem.Instance;
+        var path = Path.Combine(_cluster.Nodes[0].Path, "manifest.json");
         File.WriteAllText(path, "");
         File.SetUnixFileMode(path, UnixFileMode.UserRead);
         using (files.LockShared(path))

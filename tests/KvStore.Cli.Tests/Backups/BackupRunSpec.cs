@@ -107,11 +107,13 @@ public sealed class BackupRunSpec
     public async Task A_hint_is_backed_up_whenever_it_is_delivered_during_the_cut()
     {
         using var cluster = new DiskCluster(4);
-        var (primary, fallback) = (cluster.Nodes[0], cluster.Nodes[3]);
+        var primary = cluster.Nodes[0];
+        var fallback = cluster.Nodes[3];
         // Each node takes a checkpoint, reports its position and seals its log.
         for (var moment = 0; moment < 3 * cluster.Nodes.Length; moment++)
         {
-            var (key, until) = ($"k{moment}", moment);
+            var key = $"k{moment}";
+            var until = moment;
             fallback.KeepFor(primary, key, "kept");
             cluster.BeforeCutStep = _ =>
             {
@@ -233,7 +235,8 @@ public sealed class BackupRunSpec
         cluster.Put("k", Large);
         cluster.BeforeRead = (node, offset) => node.IsAway = offset == 8_000;
         await Assert.ThrowsAsync<BackupException>(() => cluster.Backup(slow));
-        (cluster.BeforeRead, cluster.Nodes[0].IsAway) = (null, false);
+        cluster.BeforeRead = null;
+        cluster.Nodes[0].IsAway = false;
         var progress = (Done: 0L, All: 0L);
         var result = await cluster.Backup(slow with { Progress = (done, all) => progress = (done, all) });
         var checkpointBytes = result.CopiedBytes - Assert.Single(result.Manifest.Copies).Log!.Chunks.Sum(chunk => chunk.Bytes);

@@ -57,7 +57,8 @@ public sealed class ChosenCutSpec
     {
         var logs = Enumerable.Range(1, 3).Select(node =>
             (CutMark[])[new(StampAt(node * 100), TimeAt(node * 100)), new(StampAt(400), TimeAt(600_000))]);
-        var (earliest, latest) = (new Moment(StampAt(0), TimeAt(0)), new Moment(StampAt(900), TimeAt(600_500)));
+        var earliest = new Moment(StampAt(0), TimeAt(0));
+        var latest = new Moment(StampAt(900), TimeAt(600_500));
         Assert.Equal(StampAt(300), ChosenCut.StampAt(TimeAt(60_000), earliest, latest, logs));
     }
 

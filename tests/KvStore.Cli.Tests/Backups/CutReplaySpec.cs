@@ -93,7 +93,8 @@ public sealed class CutReplaySpec : IAsyncLifetime, IDisposable
         var random = new Random(1);
         for (var i = 0; i < 3; i++) Put("a", random.GetHexString(70_000));
         Put("a", "last");
-        var (time, outcomes) = (await Round(), new SortedSet<string>(StringComparer.Ordinal));
+        var time = await Round();
+        var outcomes = new SortedSet<string>(StringComparer.Ordinal);
         for (var capacity = 50_000; capacity < 2_000_000; capacity += capacity / 4)
         {
             try
@@ -164,7 +165,8 @@ public sealed class CutReplaySpec : IAsyncLifetime, IDisposable
 
     private DateTimeOffset Put(string key, string value, long expiresAt = 0)
     {
-        var (time, dot) = (Tick(), new Dot(new Incarnation(_cluster.Nodes[0].Id, 1), ++_writes));
+        var time = Tick();
+        var dot = new Dot(new Incarnation(_cluster.Nodes[0].Id, 1), ++_writes);
         var state = SiblingSet.Empty.Update(
             VersionVector.Empty, Sibling.OfValue(dot, Encoding.UTF8.GetBytes(value)).With(default, default, expiresAt));
         var name = DataKeys.State(DiskCluster.Partition, new BucketKey(BucketName.Default, Key.Of(key)));

@@ -176,7 +176,9 @@ internal sealed class DiskCluster : ILogSource, IDisposable
 
         public Node(DiskCluster cluster, NodeId id, string path)
         {
-            (Id, Path, Data) = (id, path, DataSet.Open(path, Small, id, id, 1));
+            Id = id;
+            Path = path;
+            Data = DataSet.Open(path, Small, id, id, 1);
             Data.Join(cluster.Ring.Cluster, cluster.Ring.PartitionsOf(id, 3).Select(partition => (partition, ReplicaMeta.New)));
             Data.Marks.UseClock(cluster.Time.GetUtcNow);
             Data.Marks.Begin();

@@ -107,7 +107,8 @@ internal sealed class FollowedCluster : IDisposable
     /// <summary>Puts a new, complete node in the place of another.</summary>
     public void Replace(Machine old)
     {
-        var (member, ring) = (MemberOf(Nodes.Count), RingDocument.Of(RingSteps.Relocate(Ring, old.Id, "gone:1")));
+        var member = MemberOf(Nodes.Count);
+        var ring = RingDocument.Of(RingSteps.Relocate(Ring, old.Id, "gone:1"));
         Ring = (ring with
         {
             Members = [.. ring.Members.Select(one => one with { Id = Successor(one.Id) }).OrderBy(one => one.Id)],
@@ -125,7 +126,8 @@ internal sealed class FollowedCluster : IDisposable
     /// <summary>Adds a member that owns nothing yet, and that the follower cannot reach. Only some nodes learn of it.</summary>
     public void Admit(params IEnumerable<Machine> informed)
     {
-        var (member, ring) = (MemberOf(Nodes.Count), RingDocument.Of(Ring));
+        var member = MemberOf(Nodes.Count);
+        var ring = RingDocument.Of(Ring);
         var joining = new RingDocument.Member(member.Id, member.Address, member.Rack, member.Weight, member.Status);
         Nodes.Add(new Machine(this, member.Id) { IsAway = true });
         Decide((ring with { Epoch = Ring.Epoch.Next(), Members = [.. ring.Members, joining] }).ToRing(), informed);
@@ -187,7 +189,8 @@ internal sealed class FollowedCluster : IDisposable
         {
             Files = disk ?? new MemoryFileSystem();
             var options = new EngineOptions { FileSystem = Files, MemtableBytes = 64 << 10, ReserveBytes = 0 };
-            (Id, Data) = (id, DataSet.Open("/data", options, id, id, 1));
+            Id = id;
+            Data = DataSet.Open("/data", options, id, id, 1);
             if (disk is null)
                 Data.Join(cluster.Ring.Cluster, cluster.Ring.Partitions.Select(partition => (partition, ReplicaMeta.New)));
             Data.Marks.UseClock(() => cluster.Time.GetUtcNow() + Skew);

@@ -16,7 +16,8 @@ public sealed class NodeCheckpointsSpec : IDisposable
     [Fact]
     public void An_unused_checkpoint_is_deleted_when_its_lease_ends()
     {
-        var (used, _) = (Take("used"), Take("abandoned"));
+        var used = Take("used");
+        _ = Take("abandoned");
         _cluster.Time.Advance(NodeCheckpoints.Lease / 2);
         Assert.NotNull(Node.Checkpoints.Renew(used.Id));
         _cluster.Time.Advance(NodeCheckpoints.Lease / 2);

@@ -42,7 +42,8 @@ public sealed class ObjectArchiveSpec : IDisposable
         await _cluster.BackUpOnce();
         _cluster.Nodes[0].IsAway = true;
         await _cluster.BackUpOnce();
-        var (paused, deletes) = (_cluster.Writer, _objects.DelayedDeletes = []);
+        var paused = _cluster.Writer;
+        var deletes = _objects.DelayedDeletes = [];
         Assert.Single(paused.Prune(keep: 1).Removed);
 
         _objects.DelayedDeletes = null;

@@ -142,7 +142,10 @@ public sealed class RestorableTimesSpec : IDisposable
         _cluster.Put("b");
         var written = Nodes[1].Data.Marks.Stamp();
         var time = Tick();
-        (Nodes[0].Skew, Nodes[0].IsAway, Nodes[1].IsAway, Nodes[2].IsAway) = (TimeSpan.Zero, true, true, false);
+        Nodes[0].Skew = TimeSpan.Zero;
+        Nodes[0].IsAway = true;
+        Nodes[1].IsAway = true;
+        Nodes[2].IsAway = false;
         await _cluster.Round("c");
         Nodes[0].IsAway = Nodes[1].IsAway = false;
         await _cluster.Round("d");

@@ -29,7 +29,8 @@ public sealed class TableBackupSpec : IAsyncLifetime
     [Fact]
     public async Task A_restore_has_the_definitions_items_and_indexes_of_all_tables_or_of_selected_ones()
     {
-        var (table, restored) = (On(_source), On(_target));
+        var table = On(_source);
+        var restored = On(_target);
         await On(_source, "deleted").Create();
         await On(_source, "deleted").Put(Key("a"));
         await On(_source, "deleted").Drop();
@@ -42,7 +43,8 @@ public sealed class TableBackupSpec : IAsyncLifetime
         });
         await Task.WhenAll(Enumerable.Range(0, 200).Select(number => table.Put(
             $"{Key($"p{number % 20}", number)},'g':{{'S':'g{number % 3}'}},'l':{{'S':'l'}},'t':{{'N':'4000000000'}}")));
-        var (saved, items) = ((await table.Find())!, await table.Scan());
+        var saved = (await table.Find())!;
+        var items = await table.Scan();
         await Kv(_source, $"backup {Folder}");
 
         var report = await Kv(_target, $"restore {Folder}");

@@ -137,10 +137,12 @@ public sealed class UnfinishedTransactionsSpec : IDisposable
 
     private IEnumerable<RowWrite> Reserve(params (uint Number, string Key)[] parts)
     {
-        var (index, epoch) = (new FieldBuffer(), _cluster.Ring.Buckets.Find(Locks)!.CreatedAt);
+        var index = new FieldBuffer();
+        var epoch = _cluster.Ring.Buckets.Find(Locks)!.CreatedAt;
         foreach (var (number, name) in parts)
         {
-            var (key, result) = (new BucketKey(Locks, Key.Of(name)), new FieldBuffer());
+            var key = new BucketKey(Locks, Key.Of(name));
+            var result = new FieldBuffer();
             var held = new StrongReservation(NameOf(number), 1, number, key, epoch, [StrongReservation.HashOf(key.Key)], true);
             held.Write(index);
             ReservedValue.Of(key.Key, new StrongValue(2, Exists: true, "new"u8.ToArray())).Write(result);
@@ -152,7 +154,8 @@ public sealed class UnfinishedTransactionsSpec : IDisposable
     /// <summary>Puts a batch into the open slot of a log.</summary>
     private void Accept(DiskCluster.Node node, PartitionId partition, params RowWrite[] writes)
     {
-        var (keys, ballot) = (new LogKeys(partition), Ballot.None with { Round = 1, Node = node.Id });
+        var keys = new LogKeys(partition);
+        var ballot = Ballot.None with { Round = 1, Node = node.Id };
         var state = new LogState(_cluster.Ring.LogsSince) { Promised = ballot, Accepted = ballot };
         node.Data.Store.Put(keys.State, state.Encode().Span);
         node.Data.Store.Put(keys.Batch(1), LogBatch.Of(writes, default).Encoded.Span);
@@ -164,7 +167,8 @@ public sealed class UnfinishedTransactionsSpec : IDisposable
         using (var writer = BackupWriter.Open(_folder, _cluster.Ring.Cluster, RealFileSystem.Instance))
             await new BackupRun(_cluster, writer, new BackupOptions(TimeProvider.System)).Run(CancellationToken.None);
         var folder = BackupFolder.Open(_folder, RealFileSystem.Instance);
-        var (manifest, selection) = (folder.Read(null), new RestoreSelection([], new HashSet<Key>(), []));
+        var manifest = folder.Read(null);
+        var selection = new RestoreSelection([], new HashSet<Key>(), []);
         var part = new BackupPart(Partition, manifest.Ring.Buckets.Find(bucket)!);
         using var saved = await CutReplay.Run(
             folder, ChosenCut.Of(manifest), new ReplayOptions(new MemoryFileSystem(), "/scratch"), CancellationToken.None);

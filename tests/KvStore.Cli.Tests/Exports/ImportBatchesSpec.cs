@@ -28,13 +28,15 @@ public sealed class ImportBatchesSpec
     [Fact]
     public async Task A_failure_ends_the_batches_that_wait()
     {
-        var (reply, sent) = (new TaskCompletionSource(), 0);
+        var reply = new TaskCompletionSource();
+        var sent = 0;
         var batches = new ImportBatches(_ring, (_, _) =>
         {
             Interlocked.Increment(ref sent);
             return reply.Task;
         });
-        var (first, second) = (batches.Write(Keys), batches.Write(Keys));
+        var first = batches.Write(Keys);
+        var second = batches.Write(Keys);
         reply.SetException(new TransferAbortedException("No node answers."));
         await Assert.ThrowsAsync<TransferAbortedException>(() => first);
         await Assert.ThrowsAsync<TransferAbortedException>(() => second);

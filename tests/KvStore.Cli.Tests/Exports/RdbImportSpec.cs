@@ -20,7 +20,8 @@ public sealed class RdbImportSpec
     public void Every_key_goes_into_its_database_and_every_refused_one_is_named(string server)
     {
         var dump = new RedisDump(server);
-        var (import, refused) = (new TestImport(dump.Rdb, Skipping), dump.Keys.Where(key => key.IsRefused).ToList());
+        var import = new TestImport(dump.Rdb, Skipping);
+        var refused = dump.Keys.Where(key => key.IsRefused).ToList();
         Assert.Equal(
             dump.Keys.Where(key => !key.IsRefused)
                 .Select(key => $"{FileRow.BucketOf(key.Database)} {key.Name} {key.ExpiresAt} {key.Contents}").Order(),

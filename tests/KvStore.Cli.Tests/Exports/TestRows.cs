@@ -33,7 +33,8 @@ internal static class TestRows
 
     public static byte[] Written(IEnumerable<FileRow> rows, RowFormat format, bool isPlain = false)
     {
-        var (writer, output) = (new RowWriter(format, isPlain, isStream: false), new ArrayBufferWriter<byte>());
+        var writer = new RowWriter(format, isPlain, isStream: false);
+        var output = new ArrayBufferWriter<byte>();
         writer.WriteHeader(output);
         foreach (var row in rows) writer.Write(output, row);
         return output.WrittenSpan.ToArray();
@@ -88,7 +89,9 @@ internal static class TestRows
 
     private static IEnumerable<Member> StreamCells(Random random)
     {
-        var (id, group, name) = (new StreamId(ulong.MaxValue, (ulong)random.Next()), Bytes(random, 0, 6), Bytes(random, 0, 6));
+        var id = new StreamId(ulong.MaxValue, (ulong)random.Next());
+        var group = Bytes(random, 0, 6);
+        var name = Bytes(random, 0, 6);
         StreamItem[] items =
         [
             new StreamItem.Entry(StreamEntry.Of(id, [name, Bytes(random, 0, 6)])),

@@ -24,7 +24,8 @@ internal sealed class Ledger : ReceivePersistentActor
         }));
         Command<Compact>(compact =>
         {
-            (_asker, _state) = (Sender, _state + compact.Note);
+            _asker = Sender;
+            _state += compact.Note;
             SaveSnapshot(_state);
         });
         Command<SaveSnapshotSuccess>(_ => DeleteSnapshots(new SnapshotSelectionCriteria(LastSequenceNr - 1)));

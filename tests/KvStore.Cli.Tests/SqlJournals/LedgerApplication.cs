@@ -85,7 +85,8 @@ internal sealed class LedgerApplication : IAsyncDisposable
     private async Task Start(bool isOnSql, Config defaults, string settings)
     {
         var config = ConfigurationFactory.ParseString($"akka.loglevel = OFF\n{settings}").WithFallback(defaults);
-        (_system, _isOnSql) = (ActorSystem.Create("ledgers", config), isOnSql);
+        _system = ActorSystem.Create("ledgers", config);
+        _isOnSql = isOnSql;
         _actors.Clear();
         foreach (var id in _model.Keys) await Recover(id);
     }

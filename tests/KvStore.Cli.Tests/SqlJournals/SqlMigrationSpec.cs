@@ -117,7 +117,8 @@ public sealed class SqlMigrationSpec(AccountCommandsSpec.OpenNode node, SqlMigra
         await Sql(Insert("large", 200, bytes: 100_000));
         await using var client = await KvClient.ConnectAsync([Contact], HangGuard.ClientOptions);
         using var source = new PostgresSource(Open(isReadOnly: true));
-        var (first, second) = (new List<long>(), new List<long>());
+        var first = new List<long>();
+        var second = new List<long>();
         var interrupted = new JournalImport(source, JournalOf(client), (_, ordering) =>
         {
             first.Add(ordering);
@@ -199,7 +200,8 @@ public sealed class SqlMigrationSpec(AccountCommandsSpec.OpenNode node, SqlMigra
     {
         await CreateTables();
         await Sql(Insert(Odd, 20));
-        var (saved, exported) = (Directory.CreateDirectory($"{node.Folder}/{_name}").FullName, $"{node.Folder}/{_name}/out");
+        var saved = Directory.CreateDirectory($"{node.Folder}/{_name}").FullName;
+        var exported = $"{node.Folder}/{_name}/out";
         await using var connection = new NpgsqlConnection(Database);
         await connection.OpenAsync();
         foreach (var table in (string[])["journal", "tags", "snapshot"])

@@ -56,7 +56,8 @@ public sealed class TableCommandsSpec : IClassFixture<AccountCommandsSpec.OpenNo
                 .Select(i => $$$"""{"id":{"S":"large{{{i}}}"},"v":{"S":"{{{new string('x', 400_000)}}}"}}"""),
             .. Enumerable.Range(0, 200).Select(Item),
         ];
-        var (lines, definition) = (items.Select(Line).ToList(), Write("table.json", Described));
+        var lines = items.Select(Line).ToList();
+        var definition = Write("table.json", Described);
         var (code, _, notes) = await Kv("import", Write("in.jsonl", [.. lines]), "--definition", definition);
         Assert.True(code == ExitCode.Done, notes);
         Assert.StartsWith("line 1: Type mismatch for Index Key n", notes, StringComparison.Ordinal);

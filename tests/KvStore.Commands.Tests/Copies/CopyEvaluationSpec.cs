@@ -174,7 +174,9 @@ public sealed class CopyEvaluationSpec
     {
         for (var seed = firstSeed; seed < firstSeed + seeds; seed++)
         {
-            var (random, isLarge, isStream) = (new Random(seed), seed % 2 == 1, seed % 4 == 3);
+            var random = new Random(seed);
+            var isLarge = seed % 2 == 1;
+            var isStream = seed % 4 == 3;
             var types = new GeneratedTypeCommands(random, $"{seed}");
             var streams = new GeneratedStreamCommands(random, $"{seed}", isLarge);
             foreach (var command in isStream ? streams.Fill() : types.Fill(isLarge)) _leaders.Run(Read(command), _at);
@@ -190,7 +192,8 @@ public sealed class CopyEvaluationSpec
                 foreach (var (index, result) in _evaluation.Results.Index())
                 {
                     var at = _at with { Random = new SplitMix64(_at.Random + (ulong)index).Next() };
-                    var (expected, found) = (Resp.Of(together.Run(commands[index], at)), Resp.Of(result.Reply));
+                    var expected = Resp.Of(together.Run(commands[index], at));
+                    var found = Resp.Of(result.Reply);
                     Assert.True(expected == found, $"{shown}\ncommand {index}: {Resp.Shown(expected)} != {Resp.Shown(found)}");
                 }
                 foreach (var key in isStream ? streams.Keys : types.Keys)
@@ -245,7 +248,8 @@ public sealed class CopyEvaluationSpec
         while (true)
         {
             Assert.True(!_copies.IsIncomplete || Fetch());
-            if (_evaluation.Advance(_at) is not CopyStep.Fetch and var step) return step;
+            var step = _evaluation.Advance(_at);
+            if (step is not CopyStep.Fetch) return step;
         }
     }
 

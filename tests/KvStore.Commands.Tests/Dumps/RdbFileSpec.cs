@@ -92,9 +92,9 @@ public sealed class RdbFileSpec
     [Fact]
     public void A_string_over_the_limit_is_skipped_without_being_held()
     {
-        var (largest, input) = (0,
-            new MemoryStream(
-                [.. "REDIS0009"u8, 0, 1, (byte)'a', 0x80, 1, 0, 0, 1, .. new byte[(16 << 20) + 1], .. Made("", Key)]));
+        var largest = 0;
+        var input = new MemoryStream(
+            [.. "REDIS0009"u8, 0, 1, (byte)'a', 0x80, 1, 0, 0, 1, .. new byte[(16 << 20) + 1], .. Made("", Key)]);
         var file = new RdbFile(
             buffer =>
             {

@@ -41,7 +41,8 @@ public sealed class RdbWriterSpec : IDisposable
         using var source = await RedisServer.Start("--sanitize-dump-payload", "yes");
         using var redis = new RawRedis(source.Port);
         using var rdb = new RdbWriter(() => new Scratch());
-        var (file, keys) = (new List<byte>(rdb.Begin().ToArray()), new TestKeys());
+        var file = new List<byte>(rdb.Begin().ToArray());
+        var keys = new TestKeys();
         for (var seed = 0; seed < Seeds; seed++)
         {
             var key = $"k{seed}";
@@ -69,10 +70,13 @@ public sealed class RdbWriterSpec : IDisposable
         using var redis = new RawRedis(server.Port);
         foreach (var command in "XADD k 1-1 f v|XADD k 2-1 g w|XGROUP CREATE k g 0|XREADGROUP GROUP g c STREAMS k >".Split('|'))
             redis.Ask(command.Split(' '));
-        var (whole, random, refused) = (Encoding.Latin1.GetBytes(Content(redis.Ask("DUMP", "k"))), new Random(1), 0);
+        var whole = Encoding.Latin1.GetBytes(Content(redis.Ask("DUMP", "k")));
+        var random = new Random(1);
+        var refused = 0;
         for (var i = 0; i < 2000; i++)
         {
-            var (keys, bytes) = (new TestKeys(), whole[..^8]);
+            var keys = new TestKeys();
+            var bytes = whole[..^8];
             bytes[random.Next(bytes.Length - 2)] = (byte)random.Next(i % 2 == 0 ? 4 : 256);
             var payload = Encoding.Latin1.GetString([.. bytes, .. BitConverter.GetBytes(Crc64.Append(0, bytes))]);
             if (Ask(keys, "RESTORE", "k", "0", payload)[0] == '-') refused++;
@@ -84,7 +88,8 @@ public sealed class RdbWriterSpec : IDisposable
     [Fact]
     public void A_merged_stream_is_spooled_in_ID_order_and_its_group_skips_no_entry()
     {
-        var (keys, isolated) = (new TestKeys(), At with { IsolatedWriter = 7 });
+        var keys = new TestKeys();
+        var isolated = At with { IsolatedWriter = 7 };
         for (var i = 1; i <= 200; i++)
         {
             keys.Run(TestKeys.Read("XADD", "k", $"{i}-*", "f", "v"), i % 2 == 0 ? isolated : At);
@@ -97,7 +102,8 @@ public sealed class RdbWriterSpec : IDisposable
         var spool = new StreamSpool(entries);
         foreach (var cell in merged.From(0)) spool.Add(cell);
 
-        var (expected, spooled) = (StreamContent.Of(merged), spool.ToContent());
+        var expected = StreamContent.Of(merged);
+        var spooled = spool.ToContent();
         Assert.Equal(expected.Entries.Select(entry => entry.Id), spooled.Entries.Select(entry => entry.Id));
         Assert.Equal(
             (201, new StreamId(99, 8), 100), (spooled.Length, spooled.Groups[0].LastId, spooled.Groups[0].Pending.Count));
@@ -112,7 +118,8 @@ public sealed class RdbWriterSpec : IDisposable
         Assert.All([typeof(StreamItem.Counters), typeof(StreamItem.GroupConsumer), typeof(StreamItem.Group)], missed =>
         {
             using var entries = new MemberSpool(() => new Scratch());
-            var (spool, check) = (new StreamSpool(entries), new StreamCheck());
+            var spool = new StreamSpool(entries);
+            var check = new StreamCheck();
             foreach (var cell in keys["k"].Members!.From(0).Where(cell => StreamItem.Of(cell)?.GetType() != missed))
                 spool.Add(cell);
             Assert.All(StreamItem.AllOf(spool.ToContent()), item => Assert.Null(check.Add(item)));
@@ -132,7 +139,9 @@ public sealed class RdbWriterSpec : IDisposable
         var ids = new List<string> { "0-1" };
         for (ulong left = random.GetItems<ulong>([0, 5, 300], 1)[0], time = 0; left > 0; left--)
         {
-            var (group, consumer, any) = (Pick("first", "\0second", ""), Pick("a", "b", ""), ids[random.Next(ids.Count)]);
+            var group = Pick("first", "\0second", "");
+            var consumer = Pick("a", "b", "");
+            var any = ids[random.Next(ids.Count)];
             ids.Add($"{time += 1UL << random.Next(55)}-{ulong.MaxValue >> random.Next(64)}");
             string[] second = random.Next(4) == 0 ? ["f", "-12"] : [];
             yield return ["XADD", key, ids[^1], Pick("f", "f", "7"), Text(random), .. second];

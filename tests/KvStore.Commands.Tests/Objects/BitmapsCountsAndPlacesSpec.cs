@@ -61,7 +61,8 @@ public sealed class BitmapsCountsAndPlacesSpec : IAsyncLifetime, IDisposable
     [Fact]
     public void A_growing_HyperLogLog_has_the_bytes_and_the_counts_that_it_has_in_Redis()
     {
-        for (var (added, step) = (0, 1); added < 200_000 * Scale; added += step, step += 1 + step / 8)
+        var step = 1;
+        for (var added = 0; added < 200_000 * Scale; added += step, step += 1 + step / 8)
         {
             string[] elements = [.. Enumerable.Range(added, step).Select(i => $"visitor:{i}")];
             Both(["PFADD", "all", .. elements]);
@@ -99,7 +100,8 @@ public sealed class BitmapsCountsAndPlacesSpec : IAsyncLifetime, IDisposable
         var whole = Content(Ours("GET", "whole"));
         for (var i = 0; i < 200 * Scale; i++)
         {
-            var (at, noise) = (random.Next(i % 9 == 0 ? 0 : 16, i % 9 == 0 ? 5 : whole.Length), $"{(char)random.Next(256)}");
+            var at = random.Next(i % 9 == 0 ? 0 : 16, i % 9 == 0 ? 5 : whole.Length);
+            var noise = $"{(char)random.Next(256)}";
             Both("SET", "k", i % 7 == 0 ? whole[..at] : whole.Remove(at, 1).Insert(at, noise));
             var counted = Both("PFCOUNT", "k");
             Assert.Equal(counted[0], Ours("PFADD", "k", "a", "b")[0]);
@@ -113,8 +115,8 @@ public sealed class BitmapsCountsAndPlacesSpec : IAsyncLifetime, IDisposable
         for (var round = 0; round < 100 * Scale; round++)
         {
             var spread = Math.Pow(10, random.Next(-3, 3));
-            var (longitude, latitude) = (
-                round % 3 == 0 ? 180 * Sign() : random.Next(-180, 180), round % 4 == 0 ? 85 * Sign() : random.Next(-85, 85));
+            var longitude = round % 3 == 0 ? 180 * Sign() : random.Next(-180, 180);
+            var latitude = round % 4 == 0 ? 85 * Sign() : random.Next(-85, 85);
             string[] Point() =>
             [
                 Text(Math.IEEERemainder(longitude + spread * (random.NextDouble() - 0.5), 360)),
@@ -140,7 +142,8 @@ public sealed class BitmapsCountsAndPlacesSpec : IAsyncLifetime, IDisposable
     public void A_search_reads_only_the_members_near_its_area()
     {
         Ours(["GEOADD", "k", .. Enumerable.Range(0, 10_000).SelectMany(i => new[] { $"{i % 100}", $"{i / 100 - 50}", $"{i}" })]);
-        var (invocation, work) = (TestKeys.Read("GEOSEARCH k FROMLONLAT 7 0 BYRADIUS 120 km".Split(' ')), new WorkBudget());
+        var invocation = TestKeys.Read("GEOSEARCH k FROMLONLAT 7 0 BYRADIUS 120 km".Split(' '));
+        var work = new WorkBudget();
         Assert.True(CommandTable.TryParse(invocation, out var command, out _));
         var found = ((KeyCommand)command).Run(_keys["k"], _at with { Work = work }).Answer;
         Assert.Equal(5, Assert.IsType<Reply.List>(found).Items.Count);
@@ -176,7 +179,8 @@ public sealed class BitmapsCountsAndPlacesSpec : IAsyncLifetime, IDisposable
     private string Both(params string[] command)
     {
         // TestKeys has one form of nil.
-        var (theirs, ours) = (_redis.Ask(command).Replace("*-1\r\n", "$-1\r\n", StringComparison.Ordinal), Ours(command));
+        var theirs = _redis.Ask(command).Replace("*-1\r\n", "$-1\r\n", StringComparison.Ordinal);
+        var ours = Ours(command);
         if (theirs != ours)
             Assert.Fail($"{string.Join(' ', command.Take(30))}\n  Redis: {Resp.Shown(theirs)}\n  here:  {Resp.Shown(ours)}");
         return ours;

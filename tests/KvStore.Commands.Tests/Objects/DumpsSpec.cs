@@ -26,7 +26,8 @@ public sealed class DumpsSpec
         var kinds = new SortedSet<int>();
         for (var seed = 0; seed < 150; seed++)
         {
-            var (keys, fill) = (new TestKeys(), Fill(seed));
+            var keys = new TestKeys();
+            var fill = Fill(seed);
             redis.Ask("FLUSHDB");
             Assert.Equal(redis.Ask(fill), Ask(keys, fill));
             Assert.Equal(redis.Ask("OBJECT", "ENCODING", "k"), Ask(keys, "OBJECT", "ENCODING", "k"));
@@ -53,7 +54,8 @@ public sealed class DumpsSpec
     {
         using var server = await RedisServer.Start();
         using var redis = new RawRedis(server.Port);
-        var (random, refused) = (new Random(1), 0);
+        var random = new Random(1);
+        var refused = 0;
         for (var seed = 0; seed < 100; seed++)
         {
             redis.Ask("FLUSHDB");
@@ -61,7 +63,8 @@ public sealed class DumpsSpec
             var whole = Content(redis.Ask("DUMP", "k"))[..^10];
             for (var i = 0; i < 30 && whole.Length < 1000; i++)
             {
-                var (keys, bytes) = (new TestKeys(), Encoding.Latin1.GetBytes(whole));
+                var keys = new TestKeys();
+                var bytes = Encoding.Latin1.GetBytes(whole);
                 bytes[random.Next(bytes.Length)] = (byte)random.Next(256);
                 var isRefused = Ask(keys, "RESTORE", "k", "0", Sealed(bytes))[0] == '-';
                 Assert.Equal(!isRefused, keys["k"].Exists);
@@ -99,7 +102,8 @@ public sealed class DumpsSpec
     private static string[] Fill(int seed)
     {
         var random = new Random(seed);
-        var (count, variety) = (random.GetItems([1, 5, 30, 200, 600], 1)[0], random.Next(1, 4));
+        var count = random.GetItems([1, 5, 30, 200, 600], 1)[0];
+        var variety = random.Next(1, 4);
         var words = Enumerable.Range(0, count).Select(i => random.Next(i < 30 ? variety : 1) switch
         {
             0 => $"{random.NextInt64(long.MinValue, long.MaxValue) >> random.Next(seed % 64, 64)}",

@@ -74,7 +74,8 @@ public sealed class FieldExpirySpec
         string[] living = [.. fields.Where(field => field.ExpiresAt > 1000).Select(field => Text(field.Name))];
         var at = TestKeys.At(1000) with { Cursors = new MemberCursors() };
 
-        var (scanned, cursor) = (new List<string>(), "0");
+        var scanned = new List<string>();
+        var cursor = "0";
         do
         {
             var reply = Texts("HSCAN", "h", cursor, "NOVALUES");

@@ -99,7 +99,11 @@ public sealed class MembersSpec
     public void A_scan_meets_every_member_that_stays_while_others_come_and_go(bool changesNode)
     {
         Run(["SADD", "k", .. Names(3000)]);
-        var (random, stayed, met, cursor, pages) = (new Random(1), Names(3000).ToHashSet(), new List<string>(), "0", 0);
+        var random = new Random(1);
+        var stayed = Names(3000).ToHashSet();
+        var met = new List<string>();
+        var cursor = "0";
+        var pages = 0;
         do
         {
             var page = Texts(Run("SSCAN", "k", cursor, "COUNT", "20"));
@@ -163,7 +167,8 @@ public sealed class MembersSpec
     public void A_refused_command_says_why_and_changes_nothing(string command, string why)
     {
         Run("SADD", "k", new string('x', 1000));
-        (_keys["text"], var before) = (KeyValue.Value(new byte[10_001]), _keys["k"]);
+        var before = _keys["k"];
+        _keys["text"] = KeyValue.Value(new byte[10_001]);
         Assert.Contains(
             why, Resp.Of(Run(command.Replace("LONG", new string('x', 1001), StringComparison.Ordinal).Split(' '))),
             StringComparison.Ordinal);

@@ -86,7 +86,8 @@ public sealed class SandboxSpec
     [Fact]
     public void The_clock_stops_a_script_whose_steps_are_slow()
     {
-        var (script, looks) = ("local a, b = ('x'):rep(4e6), ('x'):rep(4e6) while a == b do end", 0);
+        var script = "local a, b = ('x'):rep(4e6), ('x'):rep(4e6) while a == b do end";
+        var looks = 0;
         var at = TestKeys.At(0) with { Clock = () => TimeSpan.FromMilliseconds(5 * looks++) };
         Assert.Contains(Time, Resp.Of(_keys.Run(TestKeys.Read("EVAL", script, "0"), at)), StringComparison.Ordinal);
     }
@@ -96,7 +97,8 @@ public sealed class SandboxSpec
     [InlineData(100, Time)]
     public void Only_processor_time_counts_toward_the_time_limit(int millisecondsPerReading, string reply)
     {
-        var (looks, readings) = (0, 0);
+        var looks = 0;
+        var readings = 0;
         var at = TestKeys.At(0) with
         {
             Clock = () => TimeSpan.FromMinutes(looks++),

@@ -59,15 +59,16 @@ public sealed class ScriptsAsRedisSpec
     {
         using var server = await RedisServer.Start();
         using var redis = new RawRedis(server.Port);
-        var (now, different) = (DateTimeOffset.UtcNow.ToUnixTimeMilliseconds(), new List<string>());
+        var now = DateTimeOffset.UtcNow.ToUnixTimeMilliseconds();
+        var different = new List<string>();
         foreach (var script in scripts)
         {
             var keys = new TestKeys();
             string[][] commands =
                 [["EVAL", script, "3", "a", "b", "c", "5", "hello world"], ["MGET", "a", "b", "c"], ["DEL", "a", "b", "c"]];
             foreach (var command in commands) redis.Send(command);
-            var (here, there) = (string.Concat(commands.Select(command => keys.Ask(now, command))),
-                string.Concat(commands.Select(_ => redis.Receive())));
+            var here = string.Concat(commands.Select(command => keys.Ask(now, command)));
+            var there = string.Concat(commands.Select(_ => redis.Receive()));
             if (here != there)
                 different.Add(
                     $"{script.Replace('\n', '¶')}\n  redis-server: {Resp.Shown(there)}\n  here:         {Resp.Shown(here)}");

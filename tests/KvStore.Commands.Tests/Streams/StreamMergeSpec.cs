@@ -155,7 +155,8 @@ public sealed class StreamMergeSpec
             Assert.Equal($"{ids.Length - delivered.Count}", replica.Info("GROUPS", "lag"));
             Assert.All(replica.Deliver(), value => Assert.True(delivered.Add(value)));
             Assert.Equal(ids.Length, delivered.Count);
-            var (fewer, kept) = (random.Next(ids.Length), random.Next(ids.Length));
+            var fewer = random.Next(ids.Length);
+            var kept = random.Next(ids.Length);
             replica.Run($"XTRIM k MINID {ids[fewer]}");
             replica.Run($"XTRIM k MAXLEN {kept}");
             Assert.Equal(ids[fewer..].TakeLast(kept), IdsOf(replica.Run("XRANGE k - +")));
@@ -169,7 +170,8 @@ public sealed class StreamMergeSpec
     /// <summary>In each round, at most one replica writes the common range. Clocks differ, and often stand still.</summary>
     private static (StreamReplica Replica, List<string> Added, HashSet<string> Delivered) RunThroughPartitions(Random random)
     {
-        var (added, delivered) = (new List<string>(), new HashSet<string>());
+        var added = new List<string>();
+        var delivered = new HashSet<string>();
         StreamReplica[] replicas = [new(1), new(2), new(3)];
         replicas[0].Run("XGROUP CREATE k g 0 MKSTREAM");
         StreamReplica.Heal(replicas);

@@ -23,7 +23,11 @@ internal sealed class StreamReplica(uint node)
     public static void Heal(params StreamReplica[] replicas)
     {
         var merged = replicas.Select(replica => replica._state).Aggregate((a, b) => SiblingSet.Sync(a, b));
-        foreach (var replica in replicas) (replica._state, replica.IsIsolated) = (merged, false);
+        foreach (var replica in replicas)
+        {
+            replica._state = merged;
+            replica.IsIsolated = false;
+        }
     }
 
     /// <summary>Flattens a reply into its strings and numbers.</summary>
@@ -42,7 +46,8 @@ internal sealed class StreamReplica(uint node)
     {
         var keys = new TestKeys { ["k"] = Members.Count > 0 ? KeyValue.Of(Members) : KeyValue.Nothing };
         var at = TestKeys.At(Now) with { IsolatedWriter = IsIsolated ? node : 0 };
-        var (before, reply) = (keys["k"], keys.Run(TestKeys.Read(command.Split(' ')), at));
+        var before = keys["k"];
+        var reply = keys.Run(TestKeys.Read(command.Split(' ')), at);
         if (keys["k"].Members is { } after && after != before.Members)
         {
             var dot = new Dot(new Incarnation(new NodeId(node, node), 1), ++_writes);

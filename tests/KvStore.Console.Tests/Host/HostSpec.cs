@@ -82,7 +82,8 @@ public sealed class HostSpec() : ActorSpec(ConfigurationFactory.ParseString(Sett
         var endpoint = await Started();
         var first = await ConsoleClient.Welcomed(endpoint);
         using var second = await ConsoleClient.Welcomed(endpoint);
-        var (one, other) = ((await first.Run("test who")).Lines, (await second.Run("test who")).Lines);
+        var one = (await first.Run("test who")).Lines;
+        var other = (await second.Run("test who")).Lines;
         Assert.NotEqual(one, other);
         Assert.StartsWith("/user/kv-console/", one, StringComparison.Ordinal);
 

@@ -67,7 +67,8 @@ public sealed class AccountCatalogueSpec
     [Fact]
     public void A_restore_replaces_accounts_of_the_same_name_and_keeps_the_others_and_their_revocations()
     {
-        var (first, second) = (CertificateId.Of("CN=ca", "00:0a"), CertificateId.Of("CN=ca", "B"));
+        var first = CertificateId.Of("CN=ca", "00:0a");
+        var second = CertificateId.Of("CN=ca", "B");
         Done(new AccountChange.Create(App));
         Done(new AccountChange.Create(Root));
         Done(new AccountChange.Revoke(new RevokedCertificate(first, "", 0)));

@@ -62,7 +62,9 @@ public sealed class RightsSpec
         var covered = 0;
         for (var round = 0; round < 50_000; round++)
         {
-            var (allowed, asked, name) = (Text(@"ab**?[]\", 1), Bytes(Text(@"ab**?[]\", 0)), Bytes(Text(@"ab*\", 0)));
+            var allowed = Text(@"ab**?[]\", 1);
+            var asked = Bytes(Text(@"ab**?[]\", 0));
+            var name = Bytes(Text(@"ab*\", 0));
             var set = new PatternSet([allowed]);
             Assert.Equal(GlobPattern.Matches(Bytes(allowed), name), set.Matches(name));
             if (!set.Covers(asked) || !GlobPattern.Matches(asked, name)) continue;

@@ -31,7 +31,8 @@ public sealed class AnnouncementModelSpec
     [Fact]
     public void Without_faults_a_change_is_delivered_once_although_three_replicas_store_it()
     {
-        var (random, changes) = (new Random(1), new List<Announcement>());
+        var random = new Random(1);
+        var changes = new List<Announcement>();
         var cluster = new AnnouncingCluster(random) { OnChange = changes.Add, OnMissed = () => Assert.Fail("Nothing was lost.") };
         cluster.Subscriptions.Add(Reader, Interest.InPrefix(BucketName.Default, "k"u8.ToArray()));
         cluster.Settle(ticks: 0);
@@ -61,7 +62,8 @@ public sealed class AnnouncementModelSpec
     [Fact]
     public void Interests_that_fill_many_messages_are_confirmed_only_when_all_are_in_force()
     {
-        var (cluster, changes) = (new AnnouncingCluster(new Random(1)), new List<Announcement>());
+        var cluster = new AnnouncingCluster(new Random(1));
+        var changes = new List<Announcement>();
         for (var i = 0; i < 5000; i++) cluster.Subscriptions.Add(Reader, Interest.In(Keys[0] with { Key = Key.Of($"{i}") }));
         cluster.Subscriptions.Add(Reader, Interest.In(Keys[1]));
         cluster.OnChange = changes.Add;
@@ -73,7 +75,8 @@ public sealed class AnnouncementModelSpec
     [Fact]
     public void The_periodic_looks_are_limited_and_reach_every_key_in_turn()
     {
-        var (queues, keys) = (new WaitQueues(), 10 * WaitQueues.LooksPerTick);
+        var queues = new WaitQueues();
+        var keys = 10 * WaitQueues.LooksPerTick;
         for (var i = 0; i < 3 * keys; i++)
             queues.TryAdd(new Waiter([new WaitTarget(Keys[0] with { Key = Key.Of($"{i % keys}") }, "list", WaitKind.Pop)]));
         for (var tick = 1; tick <= 10; tick++)
@@ -130,7 +133,8 @@ public sealed class AnnouncementModelSpec
 
         public Queues(Random random)
         {
-            (_random, _cluster) = (random, new AnnouncingCluster(random));
+            _random = random;
+            _cluster = new AnnouncingCluster(random);
             _cluster.OnChange = change => _queues.OnChange(change.Key, change.Kind);
             _cluster.OnMissed = _queues.OnMissed;
         }
@@ -157,7 +161,8 @@ public sealed class AnnouncementModelSpec
 
         private void Push(int key, int count, int way)
         {
-            (_lengths[key], _pushed) = (_lengths[key] + count, _pushed + count);
+            _lengths[key] = _lengths[key] + count;
+            _pushed += count;
             if (way < 4) _cluster.Write(key, leaderFails: way == 3);
             else
             {
@@ -183,7 +188,8 @@ public sealed class AnnouncementModelSpec
         {
             if (command.Looking is { } keys)
             {
-                (command.Looking, command.HasElement) = (null, false);
+                command.Looking = null;
+                command.HasElement = false;
                 if (keys.FirstOrDefault(key => _lengths[key] > 0, -1) is < 0) return true;
                 var found = keys.First(key => _lengths[key] > 0);
                 command.HasElement = true;

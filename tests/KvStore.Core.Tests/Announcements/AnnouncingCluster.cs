@@ -50,7 +50,8 @@ internal sealed class AnnouncingCluster
     /// <summary>Stores a write on two replicas. Its leader may fail before it announces it.</summary>
     public void Write(int key, bool leaderFails = false, AnnouncementKind kind = AnnouncementKind.Written)
     {
-        var (leader, version) = (_random.Next(3), ++_lastVersion);
+        var leader = _random.Next(3);
+        var version = ++_lastVersion;
         Store((leader + 1) % 3, key, version);
         Store(leader, key, version);
         if (leaderFails) Restart(leader);

@@ -16,7 +16,9 @@ public sealed class WaitLinesSpec
     [Fact]
     public void A_command_is_woken_when_the_earlier_ones_have_left_although_its_clock_is_behind()
     {
-        var (first, second, waiter) = (Remote(5000), Remote(6000), Denied());
+        var first = Remote(5000);
+        var second = Remote(6000);
+        var waiter = Denied();
         _lines.OnPlace(first with { IsAdded = false });
         Assert.Empty(_queues.Woken);
         _lines.OnPlace(second with { IsAdded = false });
@@ -27,7 +29,9 @@ public sealed class WaitLinesSpec
     [Fact]
     public void A_node_that_leaves_an_element_is_passed_over_with_all_its_commands()
     {
-        var (_, _, waiter) = (Remote(1), Remote(2), Denied());
+        _ = Remote(1);
+        _ = Remote(2);
+        var waiter = Denied();
         for (var tick = 0; tick <= WaitLines.PatienceTicks; tick++)
         {
             WaitQueues.OnNothingFound(waiter);
@@ -54,7 +58,9 @@ public sealed class WaitLinesSpec
     [Fact]
     public void Elements_that_were_taken_during_a_read_are_not_counted()
     {
-        var (first, _, waiter) = (Remote(1, demand: 50), Remote(2, demand: 50), Denied());
+        var first = Remote(1, demand: 50);
+        _ = Remote(2, demand: 50);
+        var waiter = Denied();
         _lines.OnPlace(first with { IsAdded = false });
         Assert.Equal(WaitTurn.Soon, _lines.OnLength(waiter, 0, 100));
     }
@@ -64,7 +70,8 @@ public sealed class WaitLinesSpec
     [InlineData(false)]
     public void The_places_of_a_silent_or_unreachable_node_end(bool isReachable)
     {
-        var (announcer, added) = (new Announcer(new NodeId(1, 1), new InterestFilter()), Remote(7, demand: 3));
+        var announcer = new Announcer(new NodeId(1, 1), new InterestFilter());
+        var added = Remote(7, demand: 3);
         announcer.OnRegistration(new Registration(Other, 1, 1, [new InterestChange(added.Place.ToInterest(), true)], default));
         announcer.OnView(new AnnouncerView([Other], _ => isReachable, _ => false));
         for (var tick = 0; isReachable && tick < Announcer.SessionTicksWithPlaces; tick++) announcer.OnTick();

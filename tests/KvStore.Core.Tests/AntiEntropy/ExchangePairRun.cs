@@ -93,7 +93,8 @@ internal sealed class ExchangePairRun
             RoundTrip = RoundTrip, Lookups = Lookups, IsIdle = IsIdle,
         };
         var responder = new ExchangeResponder(_responder.Tree, () => seenClaim, RingEpoch.First, 1, new ExchangeOptions());
-        var (asks, answers) = (new Queue<ExchangeEffect>(), new Queue<ExchangeEffect>());
+        var asks = new Queue<ExchangeEffect>();
+        var answers = new Queue<ExchangeEffect>();
         void Ask(Action<List<ExchangeEffect>> step) => Gather(step, asks);
         void Answer(Action<List<ExchangeEffect>> step) => Gather(step, answers);
         Ask(session.Start);

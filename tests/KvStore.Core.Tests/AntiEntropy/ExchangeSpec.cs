@@ -179,7 +179,8 @@ public sealed class ExchangeSpec(ITestOutputHelper output)
     [Fact]
     public void A_duplicate_reply_is_applied_once()
     {
-        var (effects, tree) = (new List<ExchangeEffect>(), new HashTree(1));
+        var effects = new List<ExchangeEffect>();
+        var tree = new HashTree(1);
         tree.Update(default, 0, 1);
         var seenClaim = new SeenClaim(VersionVector.Empty, VersionVector.Empty);
         var session = new ExchangeSession(RingEpoch.First, tree, seenClaim, new ExchangeOptions());
@@ -197,7 +198,8 @@ public sealed class ExchangeSpec(ITestOutputHelper output)
     [Fact]
     public void A_tree_that_is_replaced_ends_the_exchange_and_raises_nothing()
     {
-        var (effects, tree) = (new List<ExchangeEffect>(), new HashTree(1));
+        var effects = new List<ExchangeEffect>();
+        var tree = new HashTree(1);
         var seenClaim = new SeenClaim(VersionVector.Empty, VersionVector.Empty);
         var session = new ExchangeSession(RingEpoch.First, tree, seenClaim, new ExchangeOptions());
         session.Start(effects);
@@ -346,7 +348,8 @@ public sealed class ExchangeSpec(ITestOutputHelper output)
     [Fact]
     public void A_reply_that_has_no_data_and_announces_more_ends_the_exchange()
     {
-        var (effects, tree) = (new List<ExchangeEffect>(), new HashTree(1));
+        var effects = new List<ExchangeEffect>();
+        var tree = new HashTree(1);
         var seenClaim = new SeenClaim(VersionVector.Empty, VersionVector.Empty);
         var session = new ExchangeSession(RingEpoch.First, tree, seenClaim, new ExchangeOptions());
         OpenOneLeaf(session, seenClaim, effects);
@@ -381,7 +384,8 @@ public sealed class ExchangeSpec(ITestOutputHelper output)
     [Fact]
     public void A_listing_that_makes_no_progress_ends_the_exchange()
     {
-        var (effects, tree) = (new List<ExchangeEffect>(), new HashTree(1));
+        var effects = new List<ExchangeEffect>();
+        var tree = new HashTree(1);
         var seenClaim = new SeenClaim(VersionVector.Empty, VersionVector.Empty);
         var session = new ExchangeSession(RingEpoch.First, tree, seenClaim, new ExchangeOptions { KeysPerMessage = 1 });
         OpenOneLeaf(session, seenClaim, effects);

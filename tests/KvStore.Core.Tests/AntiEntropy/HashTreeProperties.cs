@@ -12,7 +12,8 @@ public sealed class HashTreeProperties
         Prop.ForAll(ArbMap.Default.ArbFor<ulong[]>(), tokens =>
         {
             var places = tokens.Distinct().Select(token => new Token(token * 0x9E3779B97F4A7C15)).ToArray();
-            var (forward, backward) = (new HashTree(2), new HashTree(2));
+            var forward = new HashTree(2);
+            var backward = new HashTree(2);
             foreach (var place in places)
                 forward.Update(place, 0, place.Value | 1);
             foreach (var place in places.Reverse())
@@ -26,7 +27,8 @@ public sealed class HashTreeProperties
     [Fact]
     public void Every_node_is_the_sum_of_its_children_and_a_small_tree_is_the_top_of_a_large_one()
     {
-        var (small, large) = (new HashTree(1), new HashTree(3));
+        var small = new HashTree(1);
+        var large = new HashTree(3);
         for (ulong i = 1; i <= 500; i++)
         {
             var place = new Token(i * 0x9E3779B97F4A7C15);
@@ -60,7 +62,8 @@ public sealed class HashTreeProperties
     [Fact]
     public void Writes_during_a_rebuild_are_applied_as_deltas()
     {
-        var (place, other) = (new Token(0x1234_5678_9ABC_DEF0), new Token(0x0FED_CBA9_8765_4321));
+        var place = new Token(0x1234_5678_9ABC_DEF0);
+        var other = new Token(0x0FED_CBA9_8765_4321);
         var rebuilt = new HashTree(2, isComplete: false);
         rebuilt.Update(place, 7, 8);
         rebuilt.AddScanned(place, 7);

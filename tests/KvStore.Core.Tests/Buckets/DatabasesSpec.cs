@@ -48,18 +48,20 @@ public sealed class DatabasesSpec
     [InlineData(2)]
     public void However_long_a_replica_was_down_it_deletes_exactly_what_was_emptied(int seed)
     {
-        var (random, ring) = (new Random(seed), First);
-        var (emptied, epochs) =
-            (Databases.Names.Append(BucketName.Default).ToDictionary(name => name, _ => RingEpoch.None), new List<RingEpoch>());
+        var random = new Random(seed);
+        var ring = First;
+        var emptied = Databases.Names.Append(BucketName.Default).ToDictionary(name => name, _ => RingEpoch.None);
+        var epochs = new List<RingEpoch>();
         var forgotten = 0;
         for (var step = 0; step < 1_500; step++)
         {
-            var (change, vacant) = (step % 500 < 150 ? AnyChange(random) : new BucketChange.Empty(Third),
-                new DatabaseSet((ushort)random.Next(1 << 16)));
+            var change = step % 500 < 150 ? AnyChange(random) : new BucketChange.Empty(Third);
+            var vacant = new DatabaseSet((ushort)random.Next(1 << 16));
             if (RingSteps.ChangeBucket(ring, change, out var next, vacant) is not null) continue;
             foreach (var name in emptied.Keys)
             {
-                var (was, now) = (ring.Buckets.Find(name)!, next!.Buckets.Find(name)!);
+                var was = ring.Buckets.Find(name)!;
+                var now = next!.Buckets.Find(name)!;
                 var isMeant = change is BucketChange.Empty { WithDatabases: true }
                     || (change is BucketChange.Empty or BucketChange.Drop && change.Name == name);
                 var isOther = (was.Policy, was.Quorum.N, was.Placement) != (now.Policy, now.Quorum.N, now.Placement);
@@ -67,7 +69,8 @@ public sealed class DatabasesSpec
                 if (isMeant || isOther) emptied[name] = next.Epoch;
             }
             epochs.Add(ring.Epoch);
-            (ring, var servedAt) = (next!, epochs[random.Next(epochs.Count)]);
+            ring = next!;
+            var servedAt = epochs[random.Next(epochs.Count)];
             var gone = ring.Buckets.GoneSince(servedAt) ?? new GoneBuckets([], AllButThese: false);
             forgotten += gone is { AllButThese: true, Names.Length: Databases.Count - 1 } ? 1 : 0;
             foreach (var (name, at) in emptied)

@@ -56,7 +56,9 @@ internal sealed class History
 
     private void Step(int step)
     {
-        var (kind, one, other) = (step % 5, step / 5 % Replicas, step / 15 % Replicas);
+        var kind = step % 5;
+        var one = step / 5 % Replicas;
+        var other = step / 15 % Replicas;
         switch (kind)
         {
             case 0:

@@ -13,7 +13,8 @@ public sealed class ShortcutProperties
         var states = StatesOf(random);
         foreach (var (held, arriving) in states.SelectMany(_ => states, (one, other) => (one, other)))
         {
-            var (seen, byOther) = (new SeenEvents(ClockOf(random), DotOf(random)), new SeenEvents(ClockOf(random), default));
+            var seen = new SeenEvents(ClockOf(random), DotOf(random));
+            var byOther = new SeenEvents(ClockOf(random), default);
             Assert.Equal(
                 Write(SiblingSet.SyncHeads(held, arriving, seen, byOther)),
                 Write(SiblingSet.Sync(held, arriving, seen, byOther)));
@@ -23,7 +24,9 @@ public sealed class ShortcutProperties
     [Fact]
     public void Clocks_compare_and_join_entry_by_entry() => ForAllSeeds(random =>
     {
-        var (a, b, dot) = (ClockOf(random), ClockOf(random), DotOf(random));
+        var a = ClockOf(random);
+        var b = ClockOf(random);
+        var dot = DotOf(random);
         Assert.Equal(Highest([.. a.Entries, .. b.Entries]), a.Join(b).Entries.ToArray());
         Assert.Equal(Highest([.. a.Entries, dot]), a.With(dot).Entries.ToArray());
         Assert.Equal(a.Entries.SequenceEqual(Highest([.. a.Entries, .. b.Entries])), a.Covers(b));

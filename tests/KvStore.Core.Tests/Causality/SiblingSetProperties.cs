@@ -20,7 +20,8 @@ public sealed class SiblingSetProperties
     [Fact]
     public void Sync_with_seen_events_is_commutative() => ForAllHistories(h =>
     {
-        var (a, b) = (new SeenEvents(h.States[1].Context, default), new SeenEvents(h.States[2].Context, default));
+        var a = new SeenEvents(h.States[1].Context, default);
+        var b = new SeenEvents(h.States[2].Context, default);
         return SiblingSet.Sync(h.States[0], h.States[1], a, b).StateEquals(SiblingSet.Sync(h.States[1], h.States[0], b, a));
     });
 

@@ -109,9 +109,13 @@ public static class WglChecker
 
         public Point With(int call, long state, bool isKnown)
         {
-            var (first, done) = (First, Done | (BigInteger.One << (call - First)));
+            var first = First;
+            var done = Done | (BigInteger.One << (call - First));
             while (!done.IsEven)
-                (first, done) = (first + 1, done >> 1);
+            {
+                first++;
+                done = done >> 1;
+            }
             return new Point(first, done, state, isKnown ? Left - 1 : Left);
         }
     }

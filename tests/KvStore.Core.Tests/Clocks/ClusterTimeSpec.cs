@@ -71,7 +71,8 @@ public sealed class ClusterTimeSpec
         Compare(unreachable: C);
         Assert.Equal(ClockState.Corrected, _time.State);
         Compare(B, C);
-        (_now, _own) = (_now + Hour, -Hour);
+        _now += Hour;
+        _own = -Hour;
         Assert.InRange(Error, -Precision, Precision);
 
         _own = 0;

@@ -223,7 +223,8 @@ public sealed class GetOperationSpec
     public void A_read_asks_the_nearest_sites_and_hedges_after_their_round_trip(int r, int hedgeAfter)
     {
         var ms = TimeSpan.FromMilliseconds(1);
-        var (distances, quorum) = (new Distances(new() { [A] = new(80 * ms), [B] = new(20 * ms) }), Quorum.Create(3, r, 2));
+        var distances = new Distances(new() { [A] = new(80 * ms), [B] = new(20 * ms) });
+        var quorum = Quorum.Create(3, r, 2);
         Started(quorum, options: Plain with { InitialFanout = r, HedgeAfter = 50 * ms, Distances = distances });
         var round = new ReadRound(D) { Distances = distances };
         Assert.True(round.TryAdd(Settled(), quorum, AllReachable));

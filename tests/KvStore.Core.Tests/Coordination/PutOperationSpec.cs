@@ -102,7 +102,8 @@ public sealed class PutOperationSpec
     public void In_any_reply_order_a_reachable_majority_has_an_acknowledged_write(bool primariesFirst) =>
         Assert.True(Enumerable.Range(1, 200).All(seed =>
         {
-            var (random, answered) = (new Random(seed), new HashSet<NodeId>());
+            var random = new Random(seed);
+            var answered = new HashSet<NodeId>();
             var reachable = random.GetItems<Func<NodeId, bool>>([AllReachable, Without(B), Without(C)], 1)[0];
             var put = new PutOperation(A, Settled(), Quorum.Default, reachable, Deadline, TimeSpan.FromSeconds(1))
             {

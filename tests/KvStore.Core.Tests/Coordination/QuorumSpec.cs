@@ -32,7 +32,8 @@ public sealed class QuorumSpec
         {
             for (var primaries = 1; primaries <= quorum.N; primaries++)
             {
-                var (now, then) = (quorum.Among(primaries), quorum.Among(primaries + 1));
+                var now = quorum.Among(primaries);
+                var then = quorum.Among(primaries + 1);
                 Assert.True(now.Overlaps, $"{quorum} among {primaries}");
                 Assert.True(
                     now.W == primaries || now.W + then.R > then.N,

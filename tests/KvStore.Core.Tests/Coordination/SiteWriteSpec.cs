@@ -71,7 +71,8 @@ public sealed class SiteWriteSpec
     public void A_counted_write_replies_once_when_a_second_site_has_it() => Seeds.Run(0, 100, 1_000, seed =>
     {
         var random = new Random(seed);
-        var (list, w) = (ListOf(Layouts[seed % Layouts.Length], 3, random), 1 + (seed % 2));
+        var list = ListOf(Layouts[seed % Layouts.Length], 3, random);
+        var w = 1 + (seed % 2);
         var count = new WriteCount(list, Quorum.Create(3, 2, w), hasTerm: false);
         var order = list.Primaries.OrderBy(_ => random.Next()).ToList();
         Assert.Equal(
@@ -82,7 +83,9 @@ public sealed class SiteWriteSpec
     [Fact]
     public void An_overdue_copy_is_kept_until_primaries_in_two_sites_have_its_last_write()
     {
-        var (ring, table, effects) = (RingOf("aabbcc"), new HintTable(new HintOptions()), new List<HintEffect>());
+        var ring = RingOf("aabbcc");
+        var table = new HintTable(new HintOptions());
+        var effects = new List<HintEffect>();
         var primaries = ring.PreferenceList(Nodes.Partition, 3).Primaries;
         var hint = new HintId(primaries[2], Nodes.Partition, new BucketKey(BucketName.Default, Key.Of("k")));
         table.TryKeep(hint, 1, counts: true, TimeSpan.Zero, effects);
@@ -110,7 +113,9 @@ public sealed class SiteWriteSpec
     [InlineData(false)]
     public void A_copy_for_a_departing_primary_waits_for_the_end_of_the_move(bool hasSites)
     {
-        var (ring, table, effects) = (RingOf("aabbcc"), new HintTable(new HintOptions()), new List<HintEffect>());
+        var ring = RingOf("aabbcc");
+        var table = new HintTable(new HintOptions());
+        var effects = new List<HintEffect>();
         if (!hasSites) ring = ring.WithSites([]);
         var leaver = ring.PreferenceList(Nodes.Partition, 3).Primaries[1];
         Assert.Null(RingPlanner.Plan(ring, [new RingChange.Leave(leaver)], null, out var plan));
@@ -128,7 +133,8 @@ public sealed class SiteWriteSpec
     [Fact]
     public void A_move_leaves_in_two_sites_what_two_primaries_had_in_two_sites() => Seeds.Run(0, 30, 3_000, seed =>
     {
-        var (random, settled) = (new Random(seed), RingOf(Layouts[seed % Layouts.Length]));
+        var random = new Random(seed);
+        var settled = RingOf(Layouts[seed % Layouts.Length]);
         var staying = settled.Members.Select(member => member.Id).Where(_ => random.Next(4) > 0).ToArray();
         if (!SiteRules.SpansSites(settled, staying)) return;
         var ring = RingPlanner.WithMoves(settled, [.. random.GetItems(staying, settled.PartitionCount)]);
@@ -173,7 +179,9 @@ public sealed class SiteWriteSpec
         {
             HasTerm = hasTerm, PrimariesFirst = random.Next(2) == 0,
         };
-        var (effects, sent, stored) = (new List<PutEffect>(), new List<Copy>(), new List<Copy>());
+        var effects = new List<PutEffect>();
+        var sent = new List<Copy>();
+        var stored = new List<Copy>();
         put.Start(effects);
         for (var next = 0; ;)
         {

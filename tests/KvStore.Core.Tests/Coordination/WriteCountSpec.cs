@@ -30,12 +30,17 @@ public sealed class WriteCountSpec
     {
         var random = new Random(seed);
         ImmutableArray<NodeId> nodes = [.. All[..random.Next(1, 6)]];
-        var (list, set) = (Few(1, MovePhase.None, nodes, nodes), Single(A, 1));
+        var list = Few(1, MovePhase.None, nodes, nodes);
+        var set = Single(A, 1);
         var quorum = Quorum.Create(3, 2, random.Next(1, 4), pr: 0, Rarely(), Rarely(), sloppy: Flip());
-        var (hasTerm, primariesFirst, isMinted) = (nodes.Length >= 3 && Flip(), Flip(), random.Next(5) > 0);
+        var hasTerm = nodes.Length >= 3 && Flip();
+        var primariesFirst = Flip();
+        var isMinted = random.Next(5) > 0;
         HashSet<NodeId> down = [], slow = [];
         List<PutEffect> expected = [], actual = [], timers = [];
-        var (alone, resumed, count) = (Operation(), Operation(), new WriteCount(list, quorum, hasTerm));
+        var alone = Operation();
+        var resumed = Operation();
+        var count = new WriteCount(list, quorum, hasTerm);
 
         alone.Start(timers);
         if (isMinted) alone.OnMinted(Dot(A, 1), set, timers);
@@ -43,7 +48,8 @@ public sealed class WriteCountSpec
         Assert.Equal(list.Primaries.Where(node => isMinted && node != A), sentTo);
         while (isMinted && random.Next(4) > 0)
         {
-            var (from, durable) = (list.Primaries[random.Next(list.Primaries.Length)], random.Next(4) > 0);
+            var from = list.Primaries[random.Next(list.Primaries.Length)];
+            var durable = random.Next(4) > 0;
             var steps = count.OnAck(from, durable);
             if (steps == WriteSteps.HandOver) break;
             alone.OnAck(from, durable, expected);
@@ -63,8 +69,10 @@ public sealed class WriteCountSpec
         for (var i = 0; i < 12; i++)
         {
             if (random.Next(8) == 0) (Flip() ? down : slow).Add(All[random.Next(1, 5)]);
-            var (from, durable) = (nodes[random.Next(nodes.Length)], Flip());
-            var (refusal, next) = (Refusals[random.Next(Refusals.Length)], Moving(2, MovePhase.WriteBothReadOld));
+            var from = nodes[random.Next(nodes.Length)];
+            var durable = Flip();
+            var refusal = Refusals[random.Next(Refusals.Length)];
+            var next = Moving(2, MovePhase.WriteBothReadOld);
             Action<PutOperation, List<PutEffect>> step = (i == 11 ? -1 : random.Next(10)) switch
             {
                 -1 => (put, effects) => put.OnTimeout(effects),

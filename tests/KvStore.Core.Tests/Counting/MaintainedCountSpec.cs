@@ -17,7 +17,11 @@ public sealed class MaintainedCountSpec
     [InlineData(KeyCount.MaxMoments)]
     public void A_count_is_exact_or_requests_a_recount_whatever_is_written_or_expires(int maxMoments)
     {
-        var (random, held, now, answers, recounts) = (new Random(maxMoments), new Dictionary<Key, CountedKey>(), 1000L, 0, 0);
+        var random = new Random(maxMoments);
+        var held = new Dictionary<Key, CountedKey>();
+        var now = 1000L;
+        var answers = 0;
+        var recounts = 0;
         var (kept, snapshot) = Begin(held, now, maxMoments);
         for (var step = 0; step < 50_000; step++)
         {
@@ -26,7 +30,8 @@ public sealed class MaintainedCountSpec
                 ? default
                 : new CountedKey(random.Next(1, 9), random.Next(3) == 0 ? 0 : now + random.Next(-5, 60));
             kept.Change(key, held.GetValueOrDefault(key), next, now);
-            (held[key], now) = (next, now + random.Next(2));
+            held[key] = next;
+            now += random.Next(2);
             Assert.InRange(kept.Count.Moments.Count, 0, maxMoments);
             if (random.Next(5) > 0) continue;
             if (!kept.IsComplete) kept.Complete(snapshot);

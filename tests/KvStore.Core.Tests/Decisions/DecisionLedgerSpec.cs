@@ -22,7 +22,8 @@ public sealed class DecisionLedgerSpec
     [Fact]
     public void The_first_proposal_is_chosen_and_names_the_only_reservations_that_commit()
     {
-        var (one, other) = (Begin(), Begin());
+        var one = Begin();
+        var other = Begin();
         var chosen = Decide.ReadReply(_rows.Ask(new Decide([(one, Commit), (other, Abort), (one, Abort), (other, Commit)])))!;
         Assert.Equal([Commit, Abort, Commit, Abort], chosen);
         Assert.Equal(Commit, Propose(one, TransactionDecision.Commit([7, 9])));
@@ -32,7 +33,8 @@ public sealed class DecisionLedgerSpec
     [Fact]
     public void A_decision_that_fails_after_its_batch_was_proposed_is_unknown()
     {
-        var (queue, call) = (new CallQueue(new LogOutput(Rings.Node(1))), new LogCall(new Decide([(Begin(), Commit)]), Hour));
+        var queue = new CallQueue(new LogOutput(Rings.Node(1)));
+        var call = new LogCall(new Decide([(Begin(), Commit)]), Hour);
         queue.Add(call);
         queue.BeginBatch(maxCalls: 1);
         queue.OnProposed([_rows.Run(call.Function)]);
@@ -42,7 +44,8 @@ public sealed class DecisionLedgerSpec
     [Fact]
     public void Time_closes_a_period_but_deletes_no_commit()
     {
-        var (committed, late) = (Begin(), Begin());
+        var committed = Begin();
+        var late = Begin();
         Propose(committed, Commit);
         Assert.Null(_rows.Run(StrongSweep.Instance).Answer);
         _rows.Wait(24 * Hour);

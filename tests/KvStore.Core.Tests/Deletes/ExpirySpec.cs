@@ -43,9 +43,11 @@ public sealed class ExpirySpec
     public void A_key_is_removed_only_when_it_has_expired_by_the_slowest_clock(string type)
     {
         Replicate(type);
-        (First.ClockAhead, Second.ClockAhead) = (2 * Hour, 2 * Hour);
+        First.ClockAhead = 2 * Hour;
+        Second.ClockAhead = 2 * Hour;
         Assert.Equal(0, Reap(First, Second, Third));
-        (First.ClockAhead, Second.ClockAhead) = (0, 0);
+        First.ClockAhead = 0;
+        Second.ClockAhead = 0;
         Assert.NotNull(_primaries.Heal());
 
         _primaries.Wall += 2 * Hour;
@@ -113,7 +115,8 @@ public sealed class ExpirySpec
     public void A_command_on_a_leader_with_a_fast_clock_finds_what_the_majority_still_shows(string type, string expected)
     {
         Replicate(type);
-        (First.ClockAhead, First.Majority) = (2 * Hour, new MajorityTime { Reached = _primaries.Wall });
+        First.ClockAhead = 2 * Hour;
+        First.Majority = new MajorityTime { Reached = _primaries.Wall };
         First.Run(type == "hash" ? HSet("g", "2") : IncrBy(1));
         First.ClockAhead = 0;
         Assert.Equal(expected, _primaries.Heal());
@@ -123,7 +126,8 @@ public sealed class ExpirySpec
     public void A_write_with_a_context_does_not_replace_a_hash_that_only_a_fast_clock_hides()
     {
         Replicate("hash");
-        (First.ClockAhead, First.Majority) = (2 * Hour, new MajorityTime { Reached = _primaries.Wall });
+        First.ClockAhead = 2 * Hour;
+        First.Majority = new MajorityTime { Reached = _primaries.Wall };
         First.Put("text", read: SiblingSet.Empty);
         Assert.Equal(Refusal.WrongType, First.Refusal);
     }
@@ -163,7 +167,8 @@ public sealed class ExpirySpec
     /// <summary>Runs one round and returns the number of keys that it removed. A primary that is not listed times out.</summary>
     private int Reap(TestReplica proposer, params TestReplica[] reachable)
     {
-        var (effects, hash) = (new List<ReapEffect>(), proposer.State.Hash);
+        var effects = new List<ReapEffect>();
+        var hash = proposer.State.Hash;
         bool Agrees(TestReplica primary) => primary.State.Hash == hash && primary.Replica.CanReap(primary.State, primary.Now);
         var others = _primaries.All.Where(primary => primary != proposer).Select(primary => primary.Holder);
         var round = new ReapRound(TestReplica.Epoch, others, Agrees(proposer) ? [new KeyHash(SomeKey, hash)] : []);

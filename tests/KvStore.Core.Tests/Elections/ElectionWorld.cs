@@ -95,7 +95,9 @@ internal sealed class ElectionWorld
 
     private void Attempt(Process origin, RoutedCall call)
     {
-        var (term, via, attempt) = (call.Term, call.Via, call.Attempts);
+        var term = call.Term;
+        var via = call.Via;
+        var attempt = call.Attempts;
         // A relay that cannot reach the leader refuses the attempt itself.
         var target = AreLinked(via, term.Leader) ? term.Leader : via;
         Relay(origin.Node, via, target, () =>

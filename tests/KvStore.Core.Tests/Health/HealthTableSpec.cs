@@ -102,7 +102,8 @@ public sealed class HealthTableSpec
     public void A_refusal_causes_a_probe_that_finds_the_full_disk()
     {
         Run(seconds: 1);
-        (_b.Storage, _b.HasRefused) = (FullDisk, true);
+        _b.Storage = FullDisk;
+        _b.HasRefused = true;
         Run(seconds: 0.1);
         AssertOnlySlow(B, SlowReason.DiskFull);
     }
@@ -135,7 +136,8 @@ public sealed class HealthTableSpec
     public void No_node_is_slow_when_all_peers_reply_late()
     {
         RunWithOverdueRequests();
-        (_b.RoundTrip, _c.RoundTrip) = (TimeSpan.FromMilliseconds(450), TimeSpan.FromMilliseconds(300));
+        _b.RoundTrip = TimeSpan.FromMilliseconds(450);
+        _c.RoundTrip = TimeSpan.FromMilliseconds(300);
         Run(seconds: 30);
         Assert.Empty(_everSlow);
     }
@@ -207,9 +209,11 @@ public sealed class HealthTableSpec
         Run(seconds: 1);
         // The first tick after the pause precedes the reply that waited in the mailbox.
         _now += TimeSpan.FromSeconds(2);
-        (_b.IsFrozen, _own) = (true, HungWrites);
+        _b.IsFrozen = true;
+        _own = HungWrites;
         Tick();
-        (_b.IsFrozen, _own) = (false, default);
+        _b.IsFrozen = false;
+        _own = default;
         Run(seconds: 5);
         Assert.Empty(_everSlow);
     }
@@ -242,7 +246,9 @@ public sealed class HealthTableSpec
         RunWithOverdueRequests();
         _b.Storage = HungWrites;
         Run(seconds: 1);
-        (_b.Storage, _b.RequestAge, _c.RequestAge) = (default, null, null);
+        _b.Storage = default;
+        _b.RequestAge = null;
+        _c.RequestAge = null;
         RunUntil(() => _table.IsIdle);
         var probes = _b.Probes + _c.Probes;
         Run(seconds: 10);
@@ -260,7 +266,8 @@ public sealed class HealthTableSpec
         var probes = _b.Probes;
         Run(seconds: 60);
         Assert.Equal(probes, _b.Probes);
-        (_b.IsFrozen, _b.IsReachable) = (false, true);
+        _b.IsFrozen = false;
+        _b.IsReachable = true;
         Assert.InRange(RunUntil(() => _table.Slow.IsEmpty), 4.9, 5.1);
     }
 
@@ -272,7 +279,8 @@ public sealed class HealthTableSpec
         _b.Storage = HungWrites;
         Run(seconds: 1);
         AssertOnlySlow(B, SlowReason.SlowWrites);
-        (_b.Storage, _b.Process) = (default, 2);
+        _b.Storage = default;
+        _b.Process = 2;
         Tick();
         Assert.Empty(_table.Slow);
         Assert.InRange(StallAndRecover(), 5, 8);
@@ -281,7 +289,8 @@ public sealed class HealthTableSpec
     [Fact]
     public void A_peer_in_another_site_is_measured_and_its_silence_is_found_without_any_request()
     {
-        (_b.IsRemote, _b.RoundTrip) = (true, LinkDistance.MaxRoundTrip);
+        _b.IsRemote = true;
+        _b.RoundTrip = LinkDistance.MaxRoundTrip;
         Run(seconds: 10);
         Assert.Empty(_everSlow);
         Assert.Equal(KeyValuePair.Create(B, new LinkDistance(_b.RoundTrip)), Assert.Single(_table.Distances.Links));
@@ -298,7 +307,8 @@ public sealed class HealthTableSpec
     [InlineData(1500, true)]
     public void A_longer_route_becomes_the_distance_within_the_limit(int roundTrip, bool staysSlow)
     {
-        (_b.IsRemote, _b.RoundTrip) = (true, TimeSpan.FromMilliseconds(20));
+        _b.IsRemote = true;
+        _b.RoundTrip = TimeSpan.FromMilliseconds(20);
         Run(seconds: 10);
         _b.RoundTrip = TimeSpan.FromMilliseconds(roundTrip);
         Run(seconds: 3);

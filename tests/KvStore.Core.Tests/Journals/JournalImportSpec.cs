@@ -66,7 +66,8 @@ public sealed class JournalImportSpec
     [Fact]
     public void A_restore_keeps_imported_entries_and_adds_none()
     {
-        var (repair, rows) = (new JournalRepair(), JournalRows.SortedRowsOf(_rows.Disks.Values).ToList());
+        var repair = new JournalRepair();
+        var rows = JournalRows.SortedRowsOf(_rows.Disks.Values).ToList();
         var layout = JournalLayout.Parse((JournalRows.Layout with { ImportedTo = 40 }).Encode())!;
         rows.ForEach(one => repair.Survey(one.PartitionKey, one.Row));
 

@@ -39,7 +39,8 @@ public sealed class JournalModelSpec
             var backup = history.Rows.Disks.Keys.Order()
                 .Select(partition => history.Past[history.Random.Next(history.Past.Count)].GetValueOrDefault(partition))
                 .OfType<MemoryLog>().ToList();
-            var (repair, restored) = (new JournalRepair(), new JournalRows());
+            var repair = new JournalRepair();
+            var restored = new JournalRows();
             foreach (var (key, row) in JournalRows.SortedRowsOf(backup)) repair.Survey(key, row);
             var rows = JournalRows.SortedRowsOf(backup).Where(one => repair.Keep(one.PartitionKey, one.Row, JournalRows.Layout))
                 .Select(one => (one.PartitionKey, new SortedRow(one.Row.Key, one.Row.Value.ToArray())));
@@ -121,9 +122,10 @@ public sealed class JournalModelSpec
         /// <summary>Some appends span two chunks, and some of their numbers belong to rejected events.</summary>
         private void Append(Key id)
         {
-            var (first, count) = (Highest.GetValueOrDefault(id) + 1, random.Next(40) == 0
+            var first = Highest.GetValueOrDefault(id) + 1;
+            var count = random.Next(40) == 0
                 ? IndexChunk.MaxEvents + 9
-                : random.Next(1, 4));
+                : random.Next(1, 4);
             JournalEvent[] events =
             [
                 .. Enumerable.Range(0, count).Where(_ => random.Next(8) > 0)

@@ -99,7 +99,8 @@ public sealed class JournalRequestsSpec
     [Fact]
     public void A_snapshot_exists_only_with_its_last_part_and_replaces_one_with_its_number()
     {
-        var (first, second) = (new SnapshotHeader(7, 1, new(1, 1), Parts: 1), new SnapshotHeader(7, 2, new(1, 2), Parts: 3));
+        var first = new SnapshotHeader(7, 1, new(1, 1), Parts: 1);
+        var second = new SnapshotHeader(7, 2, new(1, 2), Parts: 3);
         Assert.True(Put(first, 0) && Put(second, 0) && Put(second, 1) && Put(second, 0));
         Assert.Equal(first, Find());
         Assert.True(Put(second, 2) && Put(second, 0));
@@ -110,7 +111,8 @@ public sealed class JournalRequestsSpec
     [Fact]
     public void An_abandoned_upload_is_removed_by_the_next_one_or_by_a_delete()
     {
-        var (dead, next) = (new SnapshotHeader(7, 1, new(1, 1), Parts: 3), new SnapshotHeader(8, 2, new(2, 1), Parts: 2));
+        var dead = new SnapshotHeader(7, 1, new(1, 1), Parts: 3);
+        var next = new SnapshotHeader(8, 2, new(2, 1), Parts: 2);
         Assert.True(Put(dead, 0) && Put(dead, 1) && Put(next, 0));
         Assert.False(Put(dead, 2));
         Assert.Equal("pu", _rows.Kinds());
@@ -169,7 +171,9 @@ public sealed class JournalRequestsSpec
     [Fact]
     public void A_damaged_request_is_refused_or_runs_without_an_exception()
     {
-        var (header, random, accepted) = (new SnapshotHeader(7, 1, new(1, 1), Parts: 2), new Random(1), 0);
+        var header = new SnapshotHeader(7, 1, new(1, 1), Parts: 2);
+        var random = new Random(1);
+        var accepted = 0;
         SortedRequest[] requests =
         [
             new AppendEvents(Slice, true, [new(Id, new(1, 1), 1, 2, [new(1, [Id], new byte[2]), new(2, [], default)])]),

@@ -21,7 +21,8 @@ public sealed class JournalRewindSpec
         AppendToAll(520);
         _rows.DeliverAll();
         AppendToAll(1);
-        var (late, lastOffset) = (_rows.Disks, _rows.Index(JournalKeys.Tag(Tag))[^1].Offset);
+        var late = _rows.Disks;
+        var lastOffset = _rows.Index(JournalKeys.Tag(Tag))[^1].Offset;
 
         _rows.Rewind(partition => (HasSlice(late, partition) ? late : early).GetValueOrDefault(partition, MemoryLog.Empty));
         do AppendToAll(1);
@@ -46,7 +47,8 @@ public sealed class JournalRewindSpec
         var early = _rows.Disks;
         for (var i = 0; i < 9; i++) AppendToAll(1);
         _rows.DeliverAll();
-        var (late, lastOffset) = (_rows.Disks, _rows.Index(JournalKeys.Tag(Tag))[^1].Offset);
+        var late = _rows.Disks;
+        var lastOffset = _rows.Index(JournalKeys.Tag(Tag))[^1].Offset;
 
         _rows.Rewind(partition => (HasSlice(late, partition) ? early : late).GetValueOrDefault(partition, MemoryLog.Empty));
         Assert.Equal(AppendOutcome.Fenced, Append(Ids[0], first: 11, count: 1));

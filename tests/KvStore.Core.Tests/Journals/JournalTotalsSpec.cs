@@ -63,7 +63,8 @@ public sealed class JournalTotalsSpec
     public void Removing_many_large_snapshots_reads_a_page_of_them_at_a_time()
     {
         Ask(new CountJournal(Bucket));
-        var (slice, id) = (SliceOf(3), Key.Of("a"));
+        var slice = SliceOf(3);
+        var id = Key.Of("a");
         for (var number = 0; number <= new LogOptions().BatchReadBytes / FullPart.Length; number++)
             Ask(new PutSnapshotPart(slice, id, new SnapshotHeader(number, 1, NextId(), Parts: 1), 0, FullPart));
         var remove = new RemoveSnapshots(slice, id, new(0, long.MaxValue, 0, long.MaxValue));
@@ -82,7 +83,8 @@ public sealed class JournalTotalsSpec
 
     private void Change(Random random)
     {
-        var (slice, id) = (SliceOf(Slices[random.Next(Slices.Length)]), Key.Of($"id{random.Next(2)}"));
+        var slice = SliceOf(Slices[random.Next(Slices.Length)]);
+        var id = Key.Of($"id{random.Next(2)}");
         switch (random.Next(8))
         {
             case 0:
@@ -109,7 +111,8 @@ public sealed class JournalTotalsSpec
     /// <summary>The second sequence number belongs to a rejected event, and the request is repeated.</summary>
     private void Append(BucketKey slice, Key id, int bytes)
     {
-        var (writeId, first) = (NextId(), 3 * _writes);
+        var writeId = NextId();
+        var first = 3 * _writes;
         var write = new JournalWrite(id, writeId, first, first + 1, [new JournalEvent(first, [id], FullPart.AsMemory(0, bytes))]);
         Ask(new AppendEvents(slice, IndexesAll: true, [write, write]));
     }

@@ -51,7 +51,8 @@ public sealed class CommandBatchSpec
     public void A_replica_that_stored_a_change_replays_its_replies_and_does_not_rerun_the_commands()
     {
         var first = Run(Ready(A), Calls(7));
-        var (stored, answers) = (Minted(), first.Answers);
+        var stored = Minted();
+        var answers = first.Answers;
         _effects.Clear();
 
         var next = Ready(B);
@@ -86,7 +87,8 @@ public sealed class CommandBatchSpec
     [InlineData(2, false)]
     public void A_script_that_only_publishes_takes_effect_only_if_another_primary_accepts_it(int keys, bool isAccepted)
     {
-        var (replica, script) = (Ready(A), new NoChange { Publishes = true });
+        var replica = Ready(A);
+        var script = new NoChange { Publishes = true };
         Run(replica, new CommandBatch(
             [.. Enumerable.Range(0, keys).Select(key => new BatchKey(SomeKey with { Key = Key.Of($"{key}") }))], Bucket,
             [new BatchCall(new RequestId(1, 1), script, TimeSpan.MaxValue) { Mandate = _mandate }]));
@@ -113,7 +115,8 @@ public sealed class CommandBatchSpec
     [Fact]
     public void The_last_change_of_a_dead_leader_whose_clock_was_ahead_does_not_hide_those_of_the_next()
     {
-        var (first, next) = (Ready(A), Ready(B));
+        var first = Ready(A);
+        var next = Ready(B);
         At(second: 1, ahead: 10);
         var known = Run(first, Calls(1));
         At(second: 1, ahead: 0);
@@ -210,7 +213,8 @@ public sealed class CommandBatchSpec
     [InlineData(false, new byte[0])]
     public void A_reply_without_effect_never_replaces_that_of_a_later_attempt(bool hasChange, byte[] reply)
     {
-        var (first, request) = (Ready(A), new RequestId(1, 7));
+        var first = Ready(A);
+        var request = new RequestId(1, 7);
         Run(first, [new BatchCall(request, new NoChange(), TimeSpan.MaxValue)]).OnAcknowledged();
         var applied = Run(Ready(B), Calls(7));
         if (hasChange) Merge(first, applied);

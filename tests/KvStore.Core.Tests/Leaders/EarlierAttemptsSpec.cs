@@ -141,7 +141,8 @@ public sealed class EarlierAttemptsSpec
     [InlineData(2, true)]
     public void A_primary_whose_reply_is_unreliable_is_no_witness_either(int conflictSecondsAgo, bool isReliable)
     {
-        var (key, call) = (Unproved(0), new BatchCall(Request, _command, TimeSpan.MaxValue) { EarlierAttempts = FromA });
+        var key = Unproved(0);
+        var call = new BatchCall(Request, _command, TimeSpan.MaxValue) { EarlierAttempts = FromA };
         var witness = key.AddPeerReplies(
             new Witness(A, Now.Now), [Earlier], TimeSpan.FromSeconds(conflictSecondsAgo), [call], Now.Now);
         Assert.Equal(isReliable ? (1, Now.Now) : (0, TimeSpan.Zero), (key.PeerReplies.Count, witness.IntactFor));

@@ -28,11 +28,14 @@ public sealed class LeaderQueuesSpec
     /// <summary>Returns the number of calls that never complete.</summary>
     private static int Run(int seed, bool checksOrder = true)
     {
-        var (random, queues, effects) = (new Random(seed), new LeaderQueues(), new List<LeaderEffect>());
+        var random = new Random(seed);
+        var queues = new LeaderQueues();
+        var effects = new List<LeaderEffect>();
         BucketKey[] keys =
             [.. Enumerable.Range(0, random.Next(2, 40)).Select(key => new BucketKey(BucketName.Default, Key.Of($"k{key}")))];
-        var (open, batches, last) =
-            (new Dictionary<BatchCall, BucketKey[]>(), new List<CommandBatch>(), new Dictionary<BucketKey, ulong>());
+        var open = new Dictionary<BatchCall, BucketKey[]>();
+        var batches = new List<CommandBatch>();
+        var last = new Dictionary<BucketKey, ulong>();
         for (var step = 1UL; step <= 100 || batches.Count > 0 || queues.HasReady; step++)
         {
             var now = TimeSpan.FromSeconds(step);

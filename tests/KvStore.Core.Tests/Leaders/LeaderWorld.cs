@@ -37,7 +37,9 @@ internal sealed class LeaderWorld
 
     public LeaderWorld(int seed, (NodeId, NodeId)? cut, bool breaks = false)
     {
-        (_random, _cut, _breaks) = (new Random(seed), cut, breaks);
+        _random = new Random(seed);
+        _cut = cut;
+        _breaks = breaks;
         foreach (var node in _nodes)
         {
             _leaders.Add(node, new TermlessBatchScheduler(node));

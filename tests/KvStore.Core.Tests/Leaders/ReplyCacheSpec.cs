@@ -23,7 +23,8 @@ public sealed class ReplyCacheSpec
     {
         const int limit = 100_000, replies = 5000;
         var budget = new ReplyBudget(limit);
-        var (idle, busy) = (new ReplyCache(budget), new ReplyCache(budget));
+        var idle = new ReplyCache(budget);
+        var busy = new ReplyCache(budget);
         for (var number = 1; number <= replies; number++)
         {
             (number <= 300 ? idle : busy).Remember(

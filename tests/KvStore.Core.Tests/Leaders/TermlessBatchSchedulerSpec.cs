@@ -58,7 +58,9 @@ public sealed class TermlessBatchSchedulerSpec
     public void A_hot_key_is_read_once_and_a_leader_that_may_have_been_suspected_asks_again(
         double secondsLater, string expected)
     {
-        var (leader, effects, began) = (new TermlessBatchScheduler(A), new List<LeaderEffect>(), TimeSpan.FromSeconds(10));
+        var leader = new TermlessBatchScheduler(A);
+        var effects = new List<LeaderEffect>();
+        var began = TimeSpan.FromSeconds(10);
         var view = new LeaderView(Settled(), 1, AllReachable, began);
         leader.OnCall([SomeKey], Bucket, Call(1), view, effects);
         foreach (var ask in effects.OfType<LeaderEffect.RequestYield>().ToList())
@@ -84,7 +86,8 @@ public sealed class TermlessBatchSchedulerSpec
     [Fact]
     public void A_node_that_has_yielded_asks_before_it_leads_even_if_the_other_seems_unreachable()
     {
-        var (leader, effects) = (new TermlessBatchScheduler(B), new List<LeaderEffect>());
+        var leader = new TermlessBatchScheduler(B);
+        var effects = new List<LeaderEffect>();
         var view = new LeaderView(Settled(), 1, AllReachable, TimeSpan.FromSeconds(10));
         leader.OnAsked(A, A, 1, [], view, effects);
         Assert.IsType<LeaderEffect.Yield>(Assert.Single(effects));
@@ -105,7 +108,8 @@ public sealed class TermlessBatchSchedulerSpec
     [Fact]
     public void Before_yielding_a_primary_asks_the_nodes_that_the_requester_cannot_reach()
     {
-        var (leader, effects) = (new TermlessBatchScheduler(C), new List<LeaderEffect>());
+        var leader = new TermlessBatchScheduler(C);
+        var effects = new List<LeaderEffect>();
         var view = new LeaderView(Settled(), 1, AllReachable, TimeSpan.FromSeconds(10));
         leader.OnAsked(B, B, 1, [A], view, effects);
         Assert.Empty(effects.OfType<LeaderEffect.Yield>());
@@ -127,7 +131,8 @@ public sealed class TermlessBatchSchedulerSpec
     [Fact]
     public void A_node_yields_to_an_unreachable_requester_only_once_it_is_reachable()
     {
-        var (leader, effects) = (new TermlessBatchScheduler(B), new List<LeaderEffect>());
+        var leader = new TermlessBatchScheduler(B);
+        var effects = new List<LeaderEffect>();
         var view = new LeaderView(Settled(), 1, Without(A), TimeSpan.FromSeconds(10));
         leader.OnAsked(A, A, 1, [], view, effects);
         Assert.IsType<LeaderEffect.StartTimer>(Assert.Single(effects));
@@ -138,7 +143,8 @@ public sealed class TermlessBatchSchedulerSpec
     [Fact]
     public void A_leader_asks_an_unreachable_primary_through_one_that_has_already_yielded()
     {
-        var (leader, effects) = (new TermlessBatchScheduler(A), new List<LeaderEffect>());
+        var leader = new TermlessBatchScheduler(A);
+        var effects = new List<LeaderEffect>();
         var view = new LeaderView(Settled(), 1, AllReachable, TimeSpan.FromSeconds(10));
         leader.OnCall([SomeKey], Bucket, Call(1), view, effects);
         leader.OnYielded(C, A, effects.OfType<LeaderEffect.RequestYield>().Single(ask => ask.Node == C).Number, view, effects);
@@ -152,7 +158,8 @@ public sealed class TermlessBatchSchedulerSpec
     [Fact]
     public void A_closing_leader_refuses_queued_calls_and_closes_when_its_batches_end()
     {
-        var (leader, effects) = (new TermlessBatchScheduler(A), new List<LeaderEffect>());
+        var leader = new TermlessBatchScheduler(A);
+        var effects = new List<LeaderEffect>();
         var view = new LeaderView(Settled(), 1, Without(B, C), TimeSpan.FromSeconds(10));
         leader.OnCall([SomeKey], Bucket, Call(1), view, effects);
         leader.OnCall([SomeKey], Bucket, Call(2), view, effects);

@@ -64,7 +64,8 @@ public sealed class LinkWindowSpec
     private static List<bool> Send(OutboundQueue<int> queue, int bytes)
     {
         queue.Enqueue(LinkItem.Of(LinkItemKind.Tell, 0, TimeSpan.MaxValue, new byte[bytes]));
-        var (sent, expired) = (new List<bool>(), 0);
+        var sent = new List<bool>();
+        var expired = 0;
         while (queue.Next(TimeSpan.Zero, ref expired) is { } batch) sent.Add(batch.WantsAck);
         return sent;
     }

@@ -18,9 +18,12 @@ internal sealed class LinkWorld
 
     public LinkWorld(int seed, LinkOptions? options = null)
     {
-        (_random, Options) = (new Random(seed), options ?? new LinkOptions());
-        (Left, Right) = (new Side(this, 1), new Side(this, 2));
-        (Left.Other, Right.Other) = (Right, Left);
+        _random = new Random(seed);
+        Options = options ?? new LinkOptions();
+        Left = new Side(this, 1);
+        Right = new Side(this, 2);
+        Left.Other = Right;
+        Right.Other = Left;
     }
 
     public LinkOptions Options { get; }
@@ -76,7 +79,8 @@ internal sealed class LinkWorld
     public void Silence(Side? side)
     {
         Mute = side;
-        (Left.HasHungUp, Right.HasHungUp) = (false, false);
+        Left.HasHungUp = false;
+        Right.HasHungUp = false;
     }
 
     /// <summary>One node of the two, and its link to the other.</summary>
@@ -134,7 +138,11 @@ internal sealed class LinkWorld
         /// <summary>
         /// Simulates the loss of the node's data. It will start with a new data set, whose start count begins again.
         /// </summary>
-        public void Wipe() => (_lost, _starts) = (_lost + 1, 0);
+        public void Wipe()
+        {
+            _lost++;
+            _starts = 0;
+        }
 
         /// <summary>Sends a request whose body is its number, its send time and padding.</summary>
         public LinkAdmission Ask(long ask, TimeSpan budget, int padding = 0)

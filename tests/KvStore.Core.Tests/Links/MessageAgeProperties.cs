@@ -46,7 +46,9 @@ public sealed class MessageAgeProperties
         Prop.ForAll(runs.ToArbitrary(), run =>
         {
             var age = new MessageAge(MaxDrift);
-            var (own, first, quickest) = (TimeSpan.Zero, (TimeSpan?)null, TimeSpan.MaxValue);
+            var own = TimeSpan.Zero;
+            var first = (TimeSpan?)null;
+            var quickest = TimeSpan.MaxValue;
             foreach (var (gap, late) in run.messages)
             {
                 own += TimeSpan.FromMilliseconds(gap);

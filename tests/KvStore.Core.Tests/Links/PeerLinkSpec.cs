@@ -422,7 +422,8 @@ public sealed class PeerLinkSpec
     private static double MessagesPerQuestion(int atATime)
     {
         var world = Started();
-        var (before, asked) = (world.Traffic.Batches, 0L);
+        var before = world.Traffic.Batches;
+        var asked = 0L;
         for (var round = 0; round < 200; round++)
         {
             while (world.Left.Link.Asks < atATime)

@@ -226,7 +226,8 @@ public sealed class BootstrapVoteSpec
 
     private static int Run(Random random, Ring ring)
     {
-        var (now, found) = (Later, 0);
+        var now = Later;
+        var found = 0;
         var nodes = ring.Members.ToDictionary(
             member => member.Id, member => new BootstrapVote(member.Id, Started, isFirstStart: false));
         var messages = new List<(TimeSpan Due, Action Deliver)>();

@@ -53,7 +53,8 @@ public sealed class FormationSpec
     [Fact]
     public void Founders_wait_for_consecutive_rounds_in_which_all_answer()
     {
-        var (self, other) = (new Host(1).Member, new Host(2).Member);
+        var self = new Host(1).Member;
+        var other = new Host(2).Member;
         var formation = new Formation(self, initialNodes: 2, settleRounds: 3);
         var rounds = Enumerable.Range(1, 10).First(round => formation.OnRound(
         [

@@ -69,7 +69,8 @@ public sealed class GossipSpec
     {
         var table = Table();
         var effects = new List<GossipEffect>();
-        var (peer, now) = (new NodeId(0, 2), TimeSpan.FromMinutes(1));
+        var peer = new NodeId(0, 2);
+        var now = TimeSpan.FromMinutes(1);
         Hear(table, Beat(start: 1, count: 1), effects);
         table.OnConnectionLost(peer, now, effects);
         table.OnTick(now, random: 1, effects);
@@ -110,7 +111,9 @@ public sealed class GossipSpec
     [Fact]
     public void The_state_that_a_node_advertises_is_reported_once_per_change()
     {
-        var (table, effects, peer) = (Table(), new List<GossipEffect>(), new NodeId(0, 2));
+        var table = Table();
+        var effects = new List<GossipEffect>();
+        var peer = new NodeId(0, 2);
         var description = new NodeDescription { Level = 3, Redis = "b:6380" };
         Hear(table, Beat(start: 1, count: 1) with { Description = description }, effects);
         Hear(table, Beat(start: 1, count: 2) with { Description = description }, effects);
@@ -137,7 +140,9 @@ public sealed class GossipSpec
     [InlineData(false)]
     public void A_local_pause_neither_causes_nor_clears_a_suspicion(bool hasHeardPeer)
     {
-        var (table, effects, peer) = (Table(), new List<GossipEffect>(), new NodeId(0, 2));
+        var table = Table();
+        var effects = new List<GossipEffect>();
+        var peer = new NodeId(0, 2);
         void TickAt(int second) => table.OnTick(TimeSpan.FromSeconds(second), random: 1, effects);
 
         if (hasHeardPeer) Hear(table, Beat(start: 1, count: 1), effects);
@@ -156,7 +161,8 @@ public sealed class GossipSpec
     [Fact]
     public void The_backoff_after_a_lost_connection_doubles_up_to_30_seconds_and_a_reply_resets_it()
     {
-        var (backoff, now) = (new ConnectionBackoff(), TimeSpan.Zero);
+        var backoff = new ConnectionBackoff();
+        var now = TimeSpan.Zero;
         foreach (var seconds in (int[])[1, 2, 4, 8, 16, 30, 30])
         {
             Assert.False(backoff.IsActive(now));

@@ -94,7 +94,8 @@ public sealed class MembershipPolicySpec
     {
         _ring = RingOf(nodes).Next(buckets: BucketCatalogue.New(Quorum.Create(3, 2, w)));
         var primaries = _ring.PreferenceList(new PartitionId(0), 3).Primaries;
-        (_down[primaries[0]], _down[primaries[1]]) = (TimeSpan.FromMinutes(30), TimeSpan.FromMinutes(minutes));
+        _down[primaries[0]] = TimeSpan.FromMinutes(30);
+        _down[primaries[1]] = TimeSpan.FromMinutes(minutes);
         Waits(why);
     }
 
@@ -165,7 +166,8 @@ public sealed class MembershipPolicySpec
     [InlineData(0, 1)]
     public void Nothing_is_replaced_while_another_copy_is_incomplete_or_abstains(int keys, int logs)
     {
-        (_ring, _others) = (RingOf(3), _others with { Copies = new CopyReport(keys, logs, CopyFaults.Incomplete) });
+        _ring = RingOf(3);
+        _others = _others with { Copies = new CopyReport(keys, logs, CopyFaults.Incomplete) };
         Down(3, minutes: 30);
         Apply(9, "n3:1");
         Waits("not intact");

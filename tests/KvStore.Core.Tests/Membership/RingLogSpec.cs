@@ -15,7 +15,8 @@ public sealed class RingLogSpec
     [Fact]
     public void A_node_without_a_ring_requests_it_from_a_member_that_looks_for_it()
     {
-        var (joining, member) = (Rings.Node(4), Rings.Node(2));
+        var joining = Rings.Node(4);
+        var member = Rings.Node(2);
         var log = new RingLog(joining, ClusterId.None, new BallotSource(joining, 1), new PaxosOptions());
         var request = new RingLogMessage.Behind(ClusterId.None, RingEpoch.None);
 
@@ -29,7 +30,8 @@ public sealed class RingLogSpec
     [Fact]
     public void Never_are_two_rings_decided_for_one_epoch_and_the_history_of_proposals_is_linearizable()
     {
-        var (epochs, proposals) = (0, 0);
+        var epochs = 0;
+        var proposals = 0;
         Seeds.Run(0, 300, fresh: 3_000, seed =>
         {
             var world = new RingLogWorld(seed);
@@ -109,7 +111,8 @@ public sealed class RingLogSpec
 
         ProposalOutcome OutcomeAfter(Ring learned)
         {
-            var (log, effects) = (Log(1, ring), new List<RingLogEffect>());
+            var log = Log(1, ring);
+            var effects = new List<RingLogEffect>();
             Assert.True(log.Propose(mine, effects));
             log.OnMessage(Rings.Node(2), new RingLogMessage.Learned(learned), 0, effects);
             Assert.False(log.IsProposing);

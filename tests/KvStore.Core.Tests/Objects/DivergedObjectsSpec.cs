@@ -203,7 +203,8 @@ public sealed class DivergedObjectsSpec
         b.Merge(a.Run(Set("first")));
         b.Merge(a.Run(ExpireAt(a.Now.WallMilliseconds + 1000)));
         Assert.Null(b.Replica.CachedReplies.RecentConflicts.AgeOf(Nodes.SomeKey, b.Now.Now));
-        var (renewed, taken) = (a.Run(ExpireAt(a.Now.WallMilliseconds + 2000)), b.Run(Set("second")));
+        var renewed = a.Run(ExpireAt(a.Now.WallMilliseconds + 2000));
+        var taken = b.Run(Set("second"));
         a.Merge(taken);
         b.Merge(renewed);
         Assert.Equal(1, a.State.HeadCount);
@@ -225,8 +226,8 @@ public sealed class DivergedObjectsSpec
         a.Run(HSet("g", "2"));
         b.Run(HSet("h", "3"));
         var options = new ReadOptions { Deadline = TimeSpan.FromSeconds(5), Monotonic = true };
-        var (read, effects) =
-            (new GetOperation(Nodes.Settled(), Quorum.Default, Nodes.AllReachable, options), new List<GetEffect>());
+        var read = new GetOperation(Nodes.Settled(), Quorum.Default, Nodes.AllReachable, options);
+        var effects = new List<GetEffect>();
         read.Start(effects);
         for (var i = 0; i < effects.Count; i++)
         {
@@ -247,7 +248,8 @@ public sealed class DivergedObjectsSpec
         a.Run(HSet("f", "1"));
         var moving = Nodes.Few(epoch: 2, MovePhase.WriteBothReadOld, [Nodes.A, Nodes.B, Nodes.C], [Nodes.A, Nodes.C, Nodes.D]);
         var options = new ReadOptions { Deadline = TimeSpan.FromSeconds(5), Monotonic = true };
-        var (read, effects) = (new GetOperation(moving, Quorum.Default, Nodes.AllReachable, options), new List<GetEffect>());
+        var read = new GetOperation(moving, Quorum.Default, Nodes.AllReachable, options);
+        var effects = new List<GetEffect>();
         read.Start(effects);
         read.OnAnswer(Nodes.A, ReadReply.Found(a.State, provisional: false), effects);
         read.OnAnswer(Nodes.B, ReadReply.Found(a.State, provisional: false), effects);

@@ -57,7 +57,8 @@ public sealed class FieldExpirySpec
     public void A_leader_with_a_fast_clock_does_not_replace_a_hash() => InBothForms((primaries, a, _) =>
     {
         a.Run(HSet("x", "1"), HExpireAt(Soon, "x"));
-        (a.ClockAhead, a.Majority) = (Later, MajorityTime.Unknown);
+        a.ClockAhead = Later;
+        a.Majority = MajorityTime.Unknown;
         a.Run(HSet("y", "2"));
         Assert.Equal(Refusal.NotReady, a.Refusal);
         a.Majority = new MajorityTime { Reached = primaries.Wall };

@@ -18,7 +18,9 @@ public sealed class ObjectLawsSpec
         var states = History(random, new TestReplicaSet(int.MaxValue));
         for (var i = 0; i < 30; i++)
         {
-            var (a, b, c) = (Any(random, states), Any(random, states), Any(random, states));
+            var a = Any(random, states);
+            var b = Any(random, states);
+            var c = Any(random, states);
             var both = SiblingSet.Sync(a, b);
             Assert.Equal(Encode(both), Encode(SiblingSet.Sync(b, a)));
             Assert.Equal(Encode(SiblingSet.Sync(both, c)), Encode(SiblingSet.Sync(a, SiblingSet.Sync(b, c))));
@@ -43,8 +45,10 @@ public sealed class ObjectLawsSpec
         var superseded = new HashSet<(string Field, int Value)>();
         for (var step = 0; step < 40; step++)
         {
-            var (at, from, field, kind) =
-                (Any(random, primaries.All), Any(random, primaries.All), $"f{random.Next(8)}", random.Next(12));
+            var at = Any(random, primaries.All);
+            var from = Any(random, primaries.All);
+            var field = $"f{random.Next(8)}";
+            var kind = random.Next(12);
             if (random.Next(3) == 0)
             {
                 at.Merge(from.State);
@@ -69,8 +73,10 @@ public sealed class ObjectLawsSpec
         var deleted = new HashSet<(int Step, int Amount)>();
         for (var step = 0; step < 60; step++)
         {
-            var (at, from, amount, kind) =
-                (Any(random, primaries.All), Any(random, primaries.All), random.Next(-1000, 1000), random.Next(12));
+            var at = Any(random, primaries.All);
+            var from = Any(random, primaries.All);
+            var amount = random.Next(-1000, 1000);
+            var kind = random.Next(12);
             if (random.Next(3) == 0)
             {
                 at.Merge(from.State);
@@ -94,7 +100,9 @@ public sealed class ObjectLawsSpec
     [Fact]
     public void A_list_keeps_its_order_wherever_elements_are_put() => ForEachSeed(fresh: 500, random =>
     {
-        var (list, model, index) = (Members.Empty(ObjectType.List), new List<string>(), 0);
+        var list = Members.Empty(ObjectType.List);
+        var model = new List<string>();
+        var index = 0;
         for (var step = 0; step < 500; step++)
         {
             index = Math.Min(model.Count, random.Next(20) == 0 ? random.Next(model.Count + 1) : index + random.Next(2));
@@ -130,8 +138,8 @@ public sealed class ObjectLawsSpec
     /// <summary>Returns all states that were sent. Each merge is compared with the merge of the full states.</summary>
     private static List<SiblingSet> History(Random random, TestReplicaSet primaries)
     {
-        var (sent, usual) =
-            (new List<(TestReplica By, SiblingSet Message, SiblingSet Whole)>(), Any(random, ObjectTypes.WithCells));
+        var sent = new List<(TestReplica By, SiblingSet Message, SiblingSet Whole)>();
+        var usual = Any(random, ObjectTypes.WithCells);
         for (var step = 0; step < 50; step++)
         {
             var at = step > 0 && random.Next(3) > 0 ? sent[^1].By : Any(random, primaries.All);
@@ -139,7 +147,8 @@ public sealed class ObjectLawsSpec
             at.AssertTidy();
             foreach (var to in primaries.All.Where(_ => random.Next(3) > 0))
             {
-                var ((by, message, whole), before) = (random.Next(4) > 0 ? sent[^1] : Any(random, sent), to.Whole);
+                var (by, message, whole) = random.Next(4) > 0 ? sent[^1] : Any(random, sent);
+                var before = to.Whole;
                 to.Merge(message);
                 var hasAsked = message.Cells.IsLarge && to.Effects.Exists(effect => effect is ReplicaEffect.Fetch);
                 Assert.Equal(Encode(SiblingSet.Sync(before, hasAsked ? by.Whole : whole)), Encode(to.Whole));

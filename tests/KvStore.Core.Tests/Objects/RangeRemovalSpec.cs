@@ -99,7 +99,8 @@ public sealed class RangeRemovalSpec
     {
         var random = new Random(seed);
         if (random.Next(2) == 0) return Add(type, random.Next(1500), random.Next(1, 900), seed);
-        var (from, share) = (random.NextDouble(), random.NextDouble());
+        var from = random.NextDouble();
+        var share = random.NextDouble();
         return On(type, members =>
         {
             var first = (long)(members.Count * from * from);

@@ -31,7 +31,8 @@ internal sealed class TestReplica : IPageStore
 
     public TestReplica(TestReplicaSet all, NodeId node, ReplicaMeta meta, ReplicaOptions options)
     {
-        (_all, Holder) = (all, node);
+        _all = all;
+        Holder = node;
         Replica = new Replica(Partition, meta with { Fence = Epoch }, stoppedCleanly: false, new HashTree(1), options)
         {
             Pages = this,
@@ -134,7 +135,11 @@ internal sealed class TestReplica : IPageStore
 
     public void Reap() => Step(call => Replica.OnReap(call, Epoch, SomeKey, State.Hash, Now, Effects));
 
-    public void DamageRecord() => (_isUnreadable, State) = (true, SiblingSet.Empty);
+    public void DamageRecord()
+    {
+        _isUnreadable = true;
+        State = SiblingSet.Empty;
+    }
 
     public void Step(Action<CallId> step)
     {
@@ -178,7 +183,8 @@ internal sealed class TestReplica : IPageStore
         if (effect is ReplicaEffect.Fetch fetch) Drive(fetch.Cells);
         if (effect is not ReplicaEffect.Store store) return;
         if (store.Pages is { } pages) Write(pages);
-        (_isUnreadable, State) = (false, Travel(store.Set));
+        _isUnreadable = false;
+        State = Travel(store.Set);
         Replica.OnStored(store.Ticket, Now, Effects);
     }
 

@@ -32,7 +32,12 @@ internal sealed class TestReplicaSet
 
     public TestReplica Fallback { get; }
 
-    public void Deconstruct(out TestReplicaSet all, out TestReplica a, out TestReplica b) => (all, a, b) = (this, All[0], All[1]);
+    public void Deconstruct(out TestReplicaSet all, out TestReplica a, out TestReplica b)
+    {
+        all = this;
+        a = All[0];
+        b = All[1];
+    }
 
     public TestReplica Named(NodeId node) => All.Append(Fallback).Single(primary => primary.Holder == node);
 

@@ -15,11 +15,14 @@ public sealed class TouchLawsSpec
     [Fact]
     public void Merging_is_commutative_associative_and_idempotent() => ForEachSeed(seed =>
     {
-        var (states, random) = (History(seed, new TestReplicaSet()), new Random(seed));
+        var states = History(seed, new TestReplicaSet());
+        var random = new Random(seed);
         for (var i = 0; i < 60; i++)
         {
             var three = random.GetItems(states.AsSpan(random.Next(states.Length - 8), 8), 3);
-            var (a, b, c) = (three[0], three[1], three[2]);
+            var a = three[0];
+            var b = three[1];
+            var c = three[2];
             var both = SiblingSet.Sync(a, b);
             Assert.Equal(Encode(both), Encode(SiblingSet.Sync(b, a)));
             Assert.Equal(Encode(SiblingSet.Sync(both, c)), Encode(SiblingSet.Sync(a, SiblingSet.Sync(b, c))));
@@ -80,12 +83,16 @@ public sealed class TouchLawsSpec
     /// <summary>Returns the state after each step on a string, a counter or a hash.</summary>
     private static SiblingSet[] History(int seed, TestReplicaSet primaries, bool touches = true)
     {
-        var (random, states) = (new Random(seed), new SiblingSet[40]);
+        var random = new Random(seed);
+        var states = new SiblingSet[40];
         var type = random.Next(3);
         for (var step = 0; step < states.Length; step++)
         {
-            var (at, from, field) = (primaries.All[random.Next(3)], primaries.All[random.Next(3)], $"f{random.Next(2)}");
-            var (kind, expiry) = (random.Next(12), random.Next(4) * Far);
+            var at = primaries.All[random.Next(3)];
+            var from = primaries.All[random.Next(3)];
+            var field = $"f{random.Next(2)}";
+            var kind = random.Next(12);
+            var expiry = random.Next(4) * Far;
             var touch = type < 2 || random.Next(3) == 0 ? ExpireAt(expiry) : TouchField(field, expiry, now: random.Next(3));
             if (!touches) touch = _ => null;
             var write = type == 0 ? Set($"v{step}") : type == 1 ? IncrBy(step) : HSet(field, $"{step}");

@@ -101,7 +101,8 @@ public sealed class AdmissionLimitSpec
     /// <summary>Runs for two seconds, and returns the rate that was reached.</summary>
     private int Run(int rate, int latency = 1, int stallsEvery = int.MaxValue)
     {
-        var (sent, done) = (0, 0);
+        var sent = 0;
+        var done = 0;
         for (var ms = 0; ms < 2000; ms++, _now += Ms(1))
         {
             var capacity = (rate * (ms + 1) / 1000) - (rate * ms / 1000);

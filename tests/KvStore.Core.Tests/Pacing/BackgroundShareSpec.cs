@@ -42,7 +42,9 @@ public sealed class BackgroundShareSpec
     public void Work_that_begins_under_load_starts_at_the_minimum_and_has_the_full_share_once_the_load_ends()
     {
         Run(50, _ => 2);
-        (_now, _requests, _latency) = (_now + TimeSpan.FromMinutes(1), _requests + 60_000, _latency + TimeSpan.FromMinutes(2));
+        _now += TimeSpan.FromMinutes(1);
+        _requests += 60_000;
+        _latency += TimeSpan.FromMinutes(2);
         Assert.Equal(BackgroundShare.Min, _share.At(_now, _requests, _latency));
         Assert.Equal([1], Run(1, _ => 2, requestsPerWindow: 0));
     }
@@ -60,7 +62,8 @@ public sealed class BackgroundShareSpec
     [
         .. Enumerable.Range(0, windows).Select(_ =>
         {
-            (_now, _requests) = (_now + BackgroundShare.Window, _requests + requestsPerWindow);
+            _now += BackgroundShare.Window;
+            _requests += requestsPerWindow;
             _latency += requestsPerWindow * TimeSpan.FromMilliseconds(millisecondsAt(_value));
             return _value = _share.At(_now, _requests, _latency, _roundTrip);
         }),

@@ -56,7 +56,8 @@ public sealed class CompetingLeadersSpec
         Seeds.Run(1, 3, fresh: 100, seed =>
         {
             Begin(seed);
-            var (former, successor) = (_world.Members[0], _world.Members[1]);
+            var former = _world.Members[0];
+            var successor = _world.Members[1];
             for (var i = 0; i < 8; i++) KeepCalling(successor, ++_sessions, sequence: 1);
             _world.Run(0.1);
             former.Call(new Transfer(2), new CallIdentity(new RequestId(++_sessions, 1), Settled: 0), _results.Add);
@@ -72,7 +73,8 @@ public sealed class CompetingLeadersSpec
     public void Calls_are_relayed_from_a_slow_leader_but_not_to_it()
     {
         _world = new LogWorld(seed: 1, options: new LogOptions { RelayAfter = TimeSpan.FromHours(1) }) { ChecksRows = false };
-        var (slow, healthy) = (_world.Members[0], _world.Members[1]);
+        var slow = _world.Members[0];
+        var healthy = _world.Members[1];
         slow.IsSlow = true;
         foreach (var node in (LogNode[])[slow, healthy]) KeepCalling(node, ++_sessions, sequence: 1);
         _world.Run(5);
@@ -83,7 +85,9 @@ public sealed class CompetingLeadersSpec
     public void A_call_is_not_relayed_to_a_former_leader_that_has_failed_unnoticed()
     {
         _world = new LogWorld(seed: 1) { IsDetectorBlind = true };
-        var (first, second, third) = (_world.Members[0], _world.Members[1], _world.Members[2]);
+        var first = _world.Members[0];
+        var second = _world.Members[1];
+        var third = _world.Members[2];
         _world.Isolate(second);
         foreach (var leader in (LogNode[])[first, third, first]) Add(leader);
         first.Crash();
@@ -98,7 +102,8 @@ public sealed class CompetingLeadersSpec
     public void Calls_do_not_wait_for_a_rival_that_is_catching_up() => Seeds.Run(1, 10, fresh: 100, seed =>
     {
         Begin(seed);
-        var (leader, behind) = (_world.Members[0], _world.Members[1]);
+        var leader = _world.Members[0];
+        var behind = _world.Members[1];
         _world.Isolate(behind);
         KeepCalling(leader, ++_sessions, sequence: 1);
         _world.Run(0.3);
@@ -111,7 +116,8 @@ public sealed class CompetingLeadersSpec
 
     private void Begin(int seed)
     {
-        (_world, _isStopped) = (new LogWorld(seed, options: new LogOptions()) { ChecksRows = false }, false);
+        _world = new LogWorld(seed, options: new LogOptions()) { ChecksRows = false };
+        _isStopped = false;
         _results.Clear();
     }
 

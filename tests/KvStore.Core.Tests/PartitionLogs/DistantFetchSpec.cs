@@ -54,7 +54,9 @@ public sealed class DistantFetchSpec
     [InlineData(2, 32)]
     public void More_logs_fetch_at_once_from_a_distant_member_and_share_the_same_bytes(int member, int fetches)
     {
-        var (budget, served, node) = (new FetchBudget(8), new ServedFetches(limit: 8), Ring.Members[member].Id);
+        var budget = new FetchBudget(8);
+        var served = new ServedFetches(limit: 8);
+        var node = Ring.Members[member].Id;
         var replies = new List<LogOptions>();
         while (budget.TryTake(View(0, 0).Distances.RoundTripTo(node), out _))
             replies.Add(served.LimitsFor(node, Options, View(replies.Count, 0)));

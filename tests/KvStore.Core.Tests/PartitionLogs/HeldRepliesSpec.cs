@@ -45,7 +45,8 @@ public sealed class HeldRepliesSpec
     public void A_write_is_confirmed_only_after_its_delivery_which_needs_no_round_of_its_own()
     {
         _world.Run(2);
-        var (sent, number) = (_world.Sent, -1L);
+        var sent = _world.Sent;
+        var number = -1L;
         Leader.Call(new Deferring(), default, _ => number = _world.Destination.Number);
         _world.Run(0.1);
         Assert.Equal((7, 2 * 2), (number, _world.Sent - sent));

@@ -31,7 +31,9 @@ internal sealed class LogClient(LogWorld world, ulong session, List<RegisterCall
     public void Next()
     {
         if (IsIdle = IsStopped) return;
-        var (invoked, kind, expected) = (world.Now.Ticks, world.Random.Next(10), _lastSeen);
+        var invoked = world.Now.Ticks;
+        var kind = world.Random.Next(10);
+        var expected = _lastSeen;
         var added = kind < 3
             ? 0
             : world.Random.Next(1, 500) + ((long)world.Random.Next(500) << 20) + ((long)world.Random.Next(500) << 40);
@@ -68,7 +70,8 @@ internal sealed class LogClient(LogWorld world, ulong session, List<RegisterCall
 
     private void Attempt(IRowFunction function, CallIdentity identity, Action<LogResult> onDone)
     {
-        var (isOver, members) = (false, world.Members);
+        var isOver = false;
+        var members = world.Members;
         // Most requests go to the first member that is up, as the router sends them.
         var node = (world.Random.Next(4) > 0 ? members.FirstOrDefault(member => member.IsUp) : null)
             ?? world.Nodes[world.Random.Next(world.Nodes.Count)];

@@ -41,7 +41,8 @@ public sealed class LogForkSpec : LogScenario
     [Fact]
     public void Without_a_majority_a_fork_is_reported_and_nothing_is_replaced()
     {
-        var (first, second) = (Fork(lost: 1, later: 3), B.Disk.Listing);
+        var first = Fork(lost: 1, later: 3);
+        var second = B.Disk.Listing;
         C.Crash();
         A.Start();
         World.Run(30);

@@ -14,12 +14,15 @@ public sealed class LogHistorySpec
     [Fact]
     public void Every_history_is_linearizable_and_ends_with_equal_members_and_an_empty_outbox()
     {
-        var (calls, copies, moves) = (0, 0, 0UL);
+        var calls = 0;
+        var copies = 0;
+        var moves = 0UL;
         var runs = Seeds.Run(0, 150, fresh: 5_000, seed =>
         {
             var (world, history) = Run(seed);
-            (calls, copies, moves) =
-                (calls + history, copies + world.Nodes.Sum(node => node.Copies), moves + world.Ring.Epoch.Number);
+            calls += history;
+            copies += world.Nodes.Sum(node => node.Copies);
+            moves += world.Ring.Epoch.Number;
         });
         Assert.True(
             calls > runs * 50 && copies > runs && moves > (ulong)runs * 5, $"{calls} calls, {copies} copies, {moves} epochs");
@@ -97,7 +100,8 @@ public sealed class LogHistorySpec
     {
         var options = hasImages ? LogWorld.LowLimits with { MinImageBytes = 0 } : null;
         var world = new LogWorld(seed, options: options, hasSites: hasSites) { IsLossy = true, SharesSteps = sharesSteps };
-        var (history, mover) = (new List<RegisterCall>(), new LogMover(world));
+        var history = new List<RegisterCall>();
+        var mover = new LogMover(world);
         var clients = Enumerable.Range(1, 4).Select(session => new LogClient(world, (ulong)session, history)).ToList();
         // Some logs begin during a move.
         foreach (var client in clients) world.After(seed % 4 == 0 ? TimeSpan.FromSeconds(1.5) : TimeSpan.Zero, client.Next);
@@ -135,8 +139,8 @@ public sealed class LogHistorySpec
 
     private static void Disturb(LogWorld world)
     {
-        var (node, other) =
-            (world.Members[world.Random.Next(world.Members.Count)], world.Nodes[world.Random.Next(world.Nodes.Count)]);
+        var node = world.Members[world.Random.Next(world.Members.Count)];
+        var other = world.Nodes[world.Random.Next(world.Nodes.Count)];
         switch (world.Random.Next(12))
         {
             case 0:
@@ -168,7 +172,8 @@ public sealed class LogHistorySpec
 
     private static void Damage(LogWorld world)
     {
-        var (node, choice) = (world.Members[world.Random.Next(world.Members.Count)], world.Random.Next(10));
+        var node = world.Members[world.Random.Next(world.Members.Count)];
+        var choice = world.Random.Next(10);
         if (node.Log is null || world.Nodes.Any(other => other != node
             && (other.Disk.State is { Abstains: true } or { IsComplete: false } || other.Log?.Health > LogHealth.Intact)))
             return;

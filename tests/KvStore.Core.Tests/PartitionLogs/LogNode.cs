@@ -74,7 +74,10 @@ internal sealed class LogNode(LogWorld world, NodeId id)
     /// <param name="keepsAll">Whether only the process fails, so that no write is lost.</param>
     public void Crash(bool keepsAll = false)
     {
-        (IsUp, Log, _tickAt, _session) = (false, null, null, _session + 1);
+        IsUp = false;
+        Log = null;
+        _tickAt = null;
+        _session++;
         _held.Clear();
         Reset(_versions[keepsAll ? _versions.Count - 1 : world.Random.Next(_versions.Count)]);
     }
@@ -82,7 +85,8 @@ internal sealed class LogNode(LogWorld world, NodeId id)
     public void Start()
     {
         if (IsUp) return;
-        (IsUp, _ballots) = (true, new BallotSource(id, ++_start));
+        IsUp = true;
+        _ballots = new BallotSource(id, ++_start);
         if (Disk.State is { IsComplete: true } complete) world.OnApplied(complete, Disk);
         if (Disk.State is { } state) Open(state, state.Accepted.IsNone ? null : Disk.ReadBatch(state.Applied.Slot + 1));
         Do((log, view) => log.OnTick(view));
@@ -170,8 +174,11 @@ internal sealed class LogNode(LogWorld world, NodeId id)
     public void ReplaceRows(MemoryLog image, PartitionLog log, Action<PartitionLog, LogView> onDone) =>
         Write(_versions[^1] with { Rows = image.Rows, Damaged = null }, isSynced: true, log, onDone);
 
-    private void Open(LogState state, LogBatch? open) =>
-        (Log, _tickAt) = (new PartitionLog(state, open, _ballots, new FetchBudget(1), world.Options), null);
+    private void Open(LogState state, LogBatch? open)
+    {
+        Log = new PartitionLog(state, open, _ballots, new FetchBudget(1), world.Options);
+        _tickAt = null;
+    }
 
     private void Perform(PartitionLog log)
     {

@@ -40,7 +40,8 @@ public sealed class LogSitesSpec : LogScenario
     {
         Settle(Leader, 2, times: 3);
         Remote.Crash();
-        var (ring, mover) = (World.Ring, new LogMover(World));
+        var ring = World.Ring;
+        var mover = new LogMover(World);
         var lost = ring.Member(Remote.Id)!;
         var members = ring.Members.Replace(lost, lost with { Status = RingMemberStatus.Removing });
         World.Publish(RingPlanner.WithMoves(

@@ -154,7 +154,8 @@ internal sealed class LogWorld
     /// <summary>Ends all faults.</summary>
     public void Heal()
     {
-        (IsLossy, IsDetectorBlind) = (false, false);
+        IsLossy = false;
+        IsDetectorBlind = false;
         Cuts.Clear();
         foreach (var node in Nodes)
         {

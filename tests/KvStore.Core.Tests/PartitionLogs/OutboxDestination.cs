@@ -37,7 +37,8 @@ internal sealed class OutboxDestination(LogWorld world)
     {
         var (_, _, time, random, isReachable) = world.Nodes[0].View;
         var view = new LogView(world.Ring, world.Ring.PartitionOf(PartitionKey), time, random, isReachable);
-        var (batch, before) = (new BatchContext(new RowDraft(_rows), view, default, world.Options), Number);
+        var batch = new BatchContext(new RowDraft(_rows), view, default, world.Options);
+        var before = Number;
         var result = delivery.Run(batch, default);
         _rows = _rows.With(batch.Rows.ToWrites());
         Assert.True(Number >= before, "an older entry of the outbox was applied after a newer one");

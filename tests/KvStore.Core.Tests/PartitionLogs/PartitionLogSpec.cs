@@ -159,7 +159,9 @@ public sealed class PartitionLogSpec
     [Fact]
     public void A_member_catches_up_without_a_request_although_the_leader_that_it_missed_has_left()
     {
-        var (leaving, absent, mover) = (A, C, new LogMover(_world));
+        var leaving = A;
+        var absent = C;
+        var mover = new LogMover(_world);
         _world.Isolate(absent);
         mover.Begin(_world.Nodes.Take(3).Select(node => node == leaving ? _world.Nodes[3].Id : node.Id));
         // The write follows the seal, at which every old primary would announce it.
@@ -203,7 +205,9 @@ public sealed class PartitionLogSpec
     public void One_node_stays_writable_while_a_second_one_has_no_copy_yet()
     {
         _world = new LogWorld(seed: 1, primaries: 1, LowLimits);
-        var (first, second, mover) = (_world.Nodes[0], _world.Nodes[1], new LogMover(_world));
+        var first = _world.Nodes[0];
+        var second = _world.Nodes[1];
+        var mover = new LogMover(_world);
         Fill(first, 50);
         _world.Drops = (_, _, message) => message is LogMessage.Fetched;
         mover.Begin([first.Id, second.Id]);
@@ -240,7 +244,8 @@ public sealed class PartitionLogSpec
     {
         B.Crash();
         C.Crash();
-        var (start, result) = (_world.Now, _world.Call(A, new Transfer(2), Next())!.Value);
+        var start = _world.Now;
+        var result = _world.Call(A, new Transfer(2), Next())!.Value;
         Assert.Equal((RequestResult.NotDone, CommandFailure.TooFewPrimaries), (result.Status, result.Failure));
         Assert.InRange(_world.Now - start, TimeSpan.Zero, TimeSpan.FromMilliseconds(5));
     }
@@ -252,7 +257,8 @@ public sealed class PartitionLogSpec
     {
         Fill(A, 20);
         _world.Run(2);
-        var (wrong, right) = (_world.Members[index], C.Disk.Listing.ToList());
+        var wrong = _world.Members[index];
+        var right = C.Disk.Listing.ToList();
         _world.ChecksRows = false;
         wrong.Reset(wrong.Disk.With([RowWrite.Put(RowOf(7), new byte[] { 0xBA })]));
         _world.Run(2 * 24 * 3600);
@@ -311,7 +317,8 @@ public sealed class PartitionLogSpec
 
         C.IsDiskFull = false;
         _world.Run(5);
-        (B.IsDiskFull, C.IsDiskFull) = (true, true);
+        B.IsDiskFull = true;
+        C.IsDiskFull = true;
         Assert.Equal(6, Add(A, 2));
     }
 

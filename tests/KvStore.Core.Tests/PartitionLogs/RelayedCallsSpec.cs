@@ -17,7 +17,8 @@ public sealed class RelayedCallsSpec
     [Fact]
     public void A_call_is_either_answered_or_taken_back_and_is_then_never_reported_as_not_done()
     {
-        var (answered, stuck) = (Relay(settled: 0)!, Relay(settled: 0)!);
+        var answered = Relay(settled: 0)!;
+        var stuck = Relay(settled: 0)!;
         Assert.Empty(_relayed.TakeBack(View));
         Assert.NotNull(answered.TryEnd());
         Target.IsSlow = true;

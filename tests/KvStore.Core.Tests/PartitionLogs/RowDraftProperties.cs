@@ -18,12 +18,15 @@ public sealed class RowDraftProperties
                 _ => RowWrite.Put(AnyKey(), new[] { (byte)random.Next(256) }),
             };
             var below = MemoryLog.Empty.With(Enumerable.Range(0, 15).Select(_ => AnyWrite()));
-            var (draft, model) = (new RowDraft(below), below);
+            var draft = new RowDraft(below);
+            var model = below;
             var writes = new List<RowWrite>();
             for (var step = 0; step < 12; step++)
             {
-                var (write, key, range, descending) =
-                    (AnyWrite(), AnyKey(), new RowRange(AnyKey(), AnyKey()), random.Next(2) == 0);
+                var write = AnyWrite();
+                var key = AnyKey();
+                var range = new RowRange(AnyKey(), AnyKey());
+                var descending = random.Next(2) == 0;
                 draft.Apply(write);
                 model = model.With([write]);
                 Assert.Equal(

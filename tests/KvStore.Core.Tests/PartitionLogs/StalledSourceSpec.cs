@@ -18,13 +18,17 @@ public sealed class StalledSourceSpec
     [InlineData(3, true)]
     public void A_new_leader_recovers_with_the_third_member(int missedBatches, bool isKnownAsSlow)
     {
-        var (former, successor, third) = (_world.Members[0], _world.Members[1], _world.Members[2]);
+        var former = _world.Members[0];
+        var successor = _world.Members[1];
+        var third = _world.Members[2];
         Add(former);
         _world.Isolate(successor);
         for (var i = 0; i < missedBatches; i++) Add(former);
         _world.Run(0.05);
         _world.Cuts.Clear();
-        (former.IsSlow, former.MaxDiskDelay, successor.MaxDiskDelay) = (isKnownAsSlow, TimeSpan.Zero, TimeSpan.Zero);
+        former.IsSlow = isKnownAsSlow;
+        former.MaxDiskDelay = TimeSpan.Zero;
+        successor.MaxDiskDelay = TimeSpan.Zero;
         third.MaxDiskDelay = TimeSpan.FromMilliseconds(50);
         _world.Drops = (_, to, message) =>
         {

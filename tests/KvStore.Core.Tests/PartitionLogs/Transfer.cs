@@ -30,7 +30,8 @@ internal sealed class Transfer(long added, long? expected = null)
         var after = before + ((expected ?? before) == before ? added : 0);
         for (var i = 0; i < keys.Count; i++)
         {
-            var (found, part) = (keys[i].Value, (after >> (i * Bits)) & ((1 << Bits) - 1));
+            var found = keys[i].Value;
+            var part = (after >> (i * Bits)) & ((1 << Bits) - 1);
             if (part != PartOf(found))
                 changes[i] = new StrongValue(
                     Math.Max(found.Version, FloorOf(batch, found)) + 1, true, BitConverter.GetBytes(part));

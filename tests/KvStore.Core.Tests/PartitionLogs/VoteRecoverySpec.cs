@@ -52,7 +52,8 @@ public sealed class VoteRecoverySpec : LogScenario
     public void A_member_without_its_vote_confirms_no_former_leader()
     {
         Settle(A, 2);
-        (World.IsDetectorBlind, World.EndsEpochs) = (true, false);
+        World.IsDetectorBlind = true;
+        World.EndsEpochs = false;
         World.Isolate(A);
         Add(C, 2);
         C.Crash();

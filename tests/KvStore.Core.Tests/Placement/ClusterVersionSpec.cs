@@ -58,7 +58,8 @@ public sealed class ClusterVersionSpec
     [Fact]
     public void A_joining_node_that_does_not_support_the_cluster_version_is_neither_staged_nor_planned_with()
     {
-        var (before, after) = (Rings.Of(3, 64), Raised());
+        var before = Rings.Of(3, 64);
+        var after = Raised();
         var old = new RingChange.Join(Rings.Member(4));
         var staged = new StagedChanges();
         Assert.Equal(RingRefusal.TooOld, staged.Stage(after, old));

@@ -78,7 +78,8 @@ public sealed class InterruptedChangeSpec
     [Fact]
     public void A_plan_survives_the_progress_of_other_partitions()
     {
-        var (model, staged) = (new MovingRing(Begin("leave", 5)), new StagedChanges());
+        var model = new MovingRing(Begin("leave", 5));
+        var staged = new StagedChanges();
         Assert.Null(staged.Stage(model.Ring, new RingChange.Remove(Rings.Node(2))));
         Assert.Equal(RingRefusal.ChangeInProgress, staged.Stage(model.Ring, new RingChange.Leave(Rings.Node(3))));
         Assert.Null(staged.Plan(model.Ring, null, out _));
@@ -184,7 +185,8 @@ public sealed class InterruptedChangeSpec
 
         public MovingRing(Ring ring)
         {
-            (Ring, Dead) = (ring, [.. ring.Members.Select(member => member.Id).Where(ring.IsLost)]);
+            Ring = ring;
+            Dead = [.. ring.Members.Select(member => member.Id).Where(ring.IsLost)];
             _writes = ring.Partitions.ToDictionary(partition => partition, partition =>
             {
                 var primaries = ring.PreferenceList(partition, 3).Primaries;

@@ -17,7 +17,8 @@ public sealed class PartitionEpochsSpec
         {
             for (var phase = MovePhase.WriteBothReadOld; phase <= MovePhase.Done; phase++)
             {
-                var (before, step) = (ring.Epoch, new Dictionary<PartitionId, MovePhase> { [moving] = phase });
+                var before = ring.Epoch;
+                var step = new Dictionary<PartitionId, MovePhase> { [moving] = phase };
                 ring = PartitionEpochs.Carry(ring, RingSteps.Advance(ring, step));
                 Assert.Equal(moving, Assert.Single(AffectedBy(ring)));
                 Assert.Equal(before, ring.AtFence(moving, before, ring.Epoch));
@@ -30,7 +31,8 @@ public sealed class PartitionEpochsSpec
     [Fact]
     public void A_new_address_affects_no_partition()
     {
-        var (ring, any) = (Relocated(Settled), new PartitionId(0));
+        var ring = Relocated(Settled);
+        var any = new PartitionId(0);
         Assert.Empty(AffectedBy(ring));
         Assert.Equal(ring.Epoch, ring.AtFence(any, Settled.Epoch, fence: ring.Epoch));
         Assert.Equal(Settled.Epoch, ring.AtFence(any, ring.Epoch, fence: Settled.Epoch));

@@ -48,7 +48,8 @@ internal sealed class PlannerStep(RingPlan plan)
     {
         foreach (var move in plan.Moves.Where(move => !move.IsAtRisk))
         {
-            var (before, after) = (Quorum.Default.Among(move.Old.Length), Quorum.Default.Among(move.New.Length));
+            var before = Quorum.Default.Among(move.Old.Length);
+            var after = Quorum.Default.Among(move.New.Length);
             for (var chosen = 1; chosen < 1 << move.Old.Length; chosen++)
             {
                 var holders = move.Old.Where((_, place) => (chosen & (1 << place)) != 0).ToHashSet();

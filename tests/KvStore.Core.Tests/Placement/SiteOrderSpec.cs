@@ -13,7 +13,8 @@ public sealed class SiteOrderSpec
         {
             foreach (var (partition, n) in ring.Partitions.SelectMany(one => new[] { (one, 2), (one, 3) }))
             {
-                var (before, after) = (plain.PreferenceList(partition, n), ring.PreferenceList(partition, n));
+                var before = plain.PreferenceList(partition, n);
+                var after = ring.PreferenceList(partition, n);
                 Assert.Equal(before.Primaries.Concat(before.Fallbacks), after.Primaries.Concat(after.Fallbacks));
             }
         }

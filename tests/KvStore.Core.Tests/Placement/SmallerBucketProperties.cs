@@ -12,14 +12,16 @@ public sealed class SmallerBucketProperties
     [Trait("Run", "Release")]
     public void A_write_on_a_majority_of_a_buckets_primaries_stays_on_a_majority() => Seeds.Run(0, 24, 1_000, seed =>
     {
-        var (random, hasSites) = (new Random(seed), seed % 2 == 0);
+        var random = new Random(seed);
+        var hasSites = seed % 2 == 0;
         var replicas = random.Next(3, 6);
         var ring = hasSites
             ? SitedRings.Of("abcabcd"[..random.Next(3, 8)], replicas)
             : Plain(random.Next(2, 8), replicas);
         int[] sizes = [.. Enumerable.Range(1, replicas).Where(n => (n > 1 || !hasSites) && random.Next(4) > 0)];
         ring = sizes.Aggregate(ring, (before, n) => With(before, Bucket($"n{n}", n)));
-        var (join, node) = (SitedRings.Join(9, hasSites ? "b" : ""), ring.Members[random.Next(ring.Members.Length)].Id);
+        var join = SitedRings.Join(9, hasSites ? "b" : "");
+        var node = ring.Members[random.Next(ring.Members.Length)].Id;
         RingChange[][] changes =
             [[join], [new RingChange.Leave(node)], [join, new RingChange.Leave(node)], [new RingChange.Remove(node)]];
         var next = SitedRings.Plan(ring, changes[seed / 2 % changes.Length]).Next;
@@ -74,7 +76,8 @@ public sealed class SmallerBucketProperties
 
     private static void CheckCopies(Ring ring, PartitionId partition, int n)
     {
-        var (old, next) = (ring.OldOrder(partition).Take(n).ToList(), ring.NewOrder(partition).Take(n).ToHashSet());
+        var old = ring.OldOrder(partition).Take(n).ToList();
+        var next = ring.NewOrder(partition).Take(n).ToHashSet();
         if (next.SetEquals(old)) return;
         Assert.Equal(MovePhase.Waiting, ring.PhaseOf(partition));
         var move = PartitionMove.Of(ring, partition)!;

@@ -68,7 +68,8 @@ internal sealed class PubSubModel
         var receiver = Members.Single(member => member.Id == to);
         var messages = new List<Publication>();
         if (isAck) receiver.Router.OnAck(from.Id, batch.From, batch.To, batch.Number);
-        else if (receiver.Router.OnBatch(from.Id, batch, messages) is > 0 and var applied)
+        var applied = isAck ? 0 : receiver.Router.OnBatch(from.Id, batch, messages);
+        if (applied > 0)
         {
             Network.Add((receiver, from.Id, batch with { Number = applied }, true));
             foreach (var number in messages.Select(message => BitConverter.ToInt32(message.Payload.Span)))

@@ -28,7 +28,8 @@ public sealed class PubSubRouterSpec
     {
         var options = new PubSubOptions { BatchBytes = 1, MaxBytesInFlight = 50 * new Publication(News, new byte[4]).Size };
         var model = new PubSubModel(options, nodes: 2) { RoundTrip = TimeSpan.FromMilliseconds(80) };
-        var (a, b) = (model.Members[0], model.Members[1]);
+        var a = model.Members[0];
+        var b = model.Members[1];
         b.Router.SetSubscribers(News, 1);
         model.Settle();
         for (var i = 0; i < 1000; i++) model.Publish(a, News);
@@ -51,7 +52,8 @@ public sealed class PubSubRouterSpec
     public void A_node_that_has_forgotten_a_peer_receives_its_later_messages()
     {
         var model = new PubSubModel(new PubSubOptions(), nodes: 2);
-        var (a, b) = (model.Members[0], model.Members[1]);
+        var a = model.Members[0];
+        var b = model.Members[1];
         b.Router.SetSubscribers(News, 1);
         model.Settle();
         b.Router.OnPeers([]);
@@ -65,7 +67,9 @@ public sealed class PubSubRouterSpec
     public void Nothing_is_sent_until_the_feature_is_used_and_then_only_to_nodes_with_subscribers()
     {
         var model = new PubSubModel(new PubSubOptions(), nodes: 3);
-        var (a, b, c) = (model.Members[0], model.Members[1], model.Members[2]);
+        var a = model.Members[0];
+        var b = model.Members[1];
+        var c = model.Members[2];
         model.Members.ForEach(model.Flush);
         Assert.Empty(model.Network);
 
@@ -83,7 +87,8 @@ public sealed class PubSubRouterSpec
     {
         var options = new PubSubOptions { PauseBytes = 1000, MaxQueuedBytes = 10_000 };
         var model = new PubSubModel(options, nodes: 3);
-        var (a, frozen) = (model.Members[0], model.Members[1]);
+        var a = model.Members[0];
+        var frozen = model.Members[1];
         frozen.Router.SetSubscribers(News, 1);
         model.Settle();
         a.Router.SetSubscribers(Channel(2), 1);
@@ -133,7 +138,8 @@ public sealed class PubSubRouterSpec
 
     private static void Step(PubSubModel model, Random random, List<(Member From, Member To, int Number)> expected)
     {
-        var (index, sent) = (random.Next(model.Members.Count), random.Next(model.Network.Count));
+        var index = random.Next(model.Members.Count);
+        var sent = random.Next(model.Network.Count);
         var member = model.Members[index];
         switch (random.Next(200))
         {

@@ -34,7 +34,8 @@ public sealed class MultiKeyBatchSpec
     [Fact]
     public void After_every_batch_the_disk_has_only_complete_batches_whatever_comes_between_them()
     {
-        var (random, expected) = (new Random(1), new int[5]);
+        var random = new Random(1);
+        var expected = new int[5];
         for (var step = 0; step < 5000; step++)
         {
             var from = random.Next(5);
@@ -43,7 +44,8 @@ public sealed class MultiKeyBatchSpec
             {
                 case 0:
                     Move(from, to);
-                    (expected[from], expected[to]) = (expected[from] - 1, expected[to] + 1);
+                    expected[from]--;
+                    expected[to]++;
                     break;
                 case 1:
                     _replica.OnMerge(new CallId(++_calls), Epoch, KeyOf(from), Stored(from).Set, null, Now, _effects);

@@ -50,7 +50,9 @@ public sealed class PromiseSpec
     [Fact]
     public void A_leaders_promise_waits_for_its_open_proposal_and_its_queued_writes_are_refused()
     {
-        var (open, write, batch) = (_voter.Put(0, First), _voter.Put(0, First), _voter.Batch([0]));
+        var open = _voter.Put(0, First);
+        var write = _voter.Put(0, First);
+        var batch = _voter.Batch([0]);
         Promise(Second);
         Saved(Second);
         _voter.Decide(open, ProposalVerdict.Accepted);

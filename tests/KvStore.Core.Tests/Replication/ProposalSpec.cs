@@ -41,7 +41,8 @@ public sealed class ProposalSpec
     [Fact]
     public void Writes_are_stored_in_the_order_of_their_dots_whatever_the_order_of_their_verdicts()
     {
-        var (first, second) = (_leader.Put(0, First), _leader.Put(1, First));
+        var first = _leader.Put(0, First);
+        var second = _leader.Put(1, First);
         _leader.Put(2, Term.None);
         _leader.Decide(second, ProposalVerdict.Accepted);
         Assert.Empty(StoredKeys());
@@ -60,7 +61,8 @@ public sealed class ProposalSpec
     [Fact]
     public void A_rejected_proposal_is_refused_and_frees_its_key_and_the_writes_behind_it()
     {
-        var (rejected, next) = (_leader.Put(0, First), _leader.Put(1, First));
+        var rejected = _leader.Put(0, First);
+        var next = _leader.Put(1, First);
         _leader.Merge(0, Single(B, 1));
         _leader.Decide(next, ProposalVerdict.Accepted);
         _leader.Decide(rejected, ProposalVerdict.Rejected);
@@ -81,7 +83,9 @@ public sealed class ProposalSpec
     [Fact]
     public void An_unanswered_proposal_ends_the_incarnation_and_the_origins_never_cover_its_dot()
     {
-        var (before, unanswered, after) = (_leader.Put(0, First), _leader.Put(1, First), _leader.Put(2, First));
+        var before = _leader.Put(0, First);
+        var unanswered = _leader.Put(1, First);
+        var after = _leader.Put(2, First);
         _leader.Decide(before, ProposalVerdict.Accepted);
         _leader.CompleteStores();
         _leader.Decide(unanswered, ProposalVerdict.Unanswered);
@@ -139,7 +143,9 @@ public sealed class ProposalSpec
     public void A_batch_shares_its_proposal_with_no_other_call()
     {
         var first = _leader.Put(0, First);
-        var (batch, merge, write) = (_leader.Batch([0]), _leader.Merge(0, Single(B, 1)), _leader.Put(0, First));
+        var batch = _leader.Batch([0]);
+        var merge = _leader.Merge(0, Single(B, 1));
+        var write = _leader.Put(0, First);
         _leader.Decide(first, ProposalVerdict.Rejected);
         _leader.Decide(batch, ProposalVerdict.Rejected);
         _leader.CompleteStores();
@@ -212,7 +218,8 @@ public sealed class ProposalSpec
     {
         var (_, a, b) = new TestReplicaSet(1024);
         if (fieldsBefore > 0) b.Merge(a.Run(HSet(Fields(0, fieldsBefore), "1")));
-        var (before, proposed) = (a.Shown, Propose(a, HSet(Fields(1900, 300), "2")));
+        var before = a.Shown;
+        var proposed = Propose(a, HSet(Fields(1900, 300), "2"));
         Assert.Equal(before, a.Shown);
         b.Merge(proposed.Set);
         a.Step(_ => a.Replica.OnVerdict(proposed.Proposal!, ProposalVerdict.Accepted, a.Now, a.Effects));
@@ -261,7 +268,9 @@ public sealed class ProposalSpec
     /// <summary>Returns two plain writes that have waited behind a third.</summary>
     private (CallId Second, CallId Third) SharedProposal()
     {
-        var (first, second, third) = (_leader.Put(0, First), _leader.Put(0, First), _leader.Put(0, First));
+        var first = _leader.Put(0, First);
+        var second = _leader.Put(0, First);
+        var third = _leader.Put(0, First);
         _leader.Decide(first, ProposalVerdict.Accepted);
         _leader.CompleteStores();
         Assert.Same(_leader.Minted(second).Proposal, _leader.Minted(third).Proposal);

@@ -31,7 +31,8 @@ public sealed class RecentRequestsSpec
     [Fact]
     public void A_replica_finds_and_clears_only_its_own_requests()
     {
-        var (one, other) = (new RecentRequests(_table), new RecentRequests(_table));
+        var one = new RecentRequests(_table);
+        var other = new RecentRequests(_table);
         one.Remember(SetOf(1), TimeSpan.Zero);
         other.Remember(SetOf(2), TimeSpan.Zero);
         Assert.Equal((true, false), (one.TryFind(IdOf(1), out _), one.TryFind(IdOf(2), out _)));
@@ -62,14 +63,16 @@ public sealed class RecentRequestsSpec
     [Fact]
     public void The_table_behaves_like_a_bounded_list() => Seeds.Run(0, 30, 3000, seed =>
     {
-        var (random, capacity) = (new Random(seed), 1 + seed % 30);
+        var random = new Random(seed);
+        var capacity = 1 + seed % 30;
         var table = new RequestTable(capacity * RequestTable.EntryBytes);
         long[] owners = [table.NewOwner(), table.NewOwner()];
         var model = new List<(long Owner, RequestId Request, Dot Dot, TimeSpan At)>();
         var now = TimeSpan.Zero;
         for (var step = 1UL; step <= 300; step++)
         {
-            var (owner, request) = (owners[random.Next(2)], IdOf(random.Next(20)));
+            var owner = owners[random.Next(2)];
+            var request = IdOf(random.Next(20));
             var index = model.FindIndex(entry => entry.Owner == owner && entry.Request == request);
             Assert.Equal(index >= 0, table.TryFind(owner, request, out var dot));
             Assert.Equal(index >= 0 ? model[index].Dot : default, dot);

@@ -16,7 +16,9 @@ public sealed class StoredBytesSpec
     [Fact]
     public void A_successor_is_stored_as_it_came_and_updates_the_tree_the_requests_and_the_replies()
     {
-        var (first, request, replica) = (Single(B, 1), new RequestId(1, 1), _node.Replica);
+        var first = Single(B, 1);
+        var request = new RequestId(1, 1);
+        var replica = _node.Replica;
         Store(first);
         var next = first.Update(first.Context, Value(B, 2).With(request, default, 0));
         var buffer = new byte[SiblingSetCodec.MaxSize(next)];
@@ -63,7 +65,8 @@ public sealed class StoredBytesSpec
     [Fact]
     public void A_replica_that_a_recovery_declared_complete_does_not_vouch_for_a_damaged_key()
     {
-        var (replica, recovered) = (_node.Replica, new RingEpoch(2, 2));
+        var replica = _node.Replica;
+        var recovered = new RingEpoch(2, 2);
         replica.OnDamageFound(KeyOf(0), _node.Effects);
         replica.OnFence(CallId.None, recovered, ReplicaRole.Primary, _node.Effects, isOnlyPrimary: true);
         var unread = new Replicated(First, []) { ReadClocks = [VersionVector.Empty] };
@@ -90,10 +93,12 @@ public sealed class StoredBytesSpec
     /// <summary>Runs random writes, merges and verdicts, including late verdicts whose queues serve other keys by then.</summary>
     private static List<string> EffectsOf(int seed, bool isCached)
     {
-        var (random, node) = (new Random(seed), new ReplicaInTerm(isCached: isCached));
+        var random = new Random(seed);
+        var node = new ReplicaInTerm(isCached: isCached);
         for (var step = 1UL; step <= 60; step++)
         {
-            var (kind, key) = (random.Next(6), random.Next(6));
+            var kind = random.Next(6);
+            var key = random.Next(6);
             var proposed = node.Of<ReplicaEffect.Minted>().FindAll(minted => minted.Proposal is not null);
             var verdict = key == 0 ? ProposalVerdict.Rejected : ProposalVerdict.Accepted;
             if (kind == 0) node.Put(key, First, new RequestId(1, step));

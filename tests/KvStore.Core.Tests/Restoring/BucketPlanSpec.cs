@@ -22,7 +22,8 @@ public sealed class BucketPlanSpec
     [InlineData("other")]
     public void An_empty_cluster_gets_a_bucket_as_it_was(string name)
     {
-        var (saved, ring) = (Saved with { Name = BucketName.Create(name) }, Rings.Of(3));
+        var saved = Saved with { Name = BucketName.Create(name) };
+        var ring = Rings.Of(3);
         var buckets = ring.Buckets;
         foreach (var change in BucketPlan.Of(saved, ClusterVersion.V7, ring, isEmpty: true).Changes)
             Assert.Null(buckets!.Apply(change, ring.Epoch.Next(), 3, out buckets));

@@ -63,7 +63,8 @@ public sealed class RestoreBatchSpec
     [Fact]
     public void A_deleted_strong_key_brings_its_version_and_deletes_nothing()
     {
-        var (deleted, rows) = (Origin with { Values = [] }, new StrongRows());
+        var deleted = Origin with { Values = [] };
+        var rows = new StrongRows();
         Assert.True(Restore(new StrongRows(), deleted) is (null, 7));
         var own = Restore(rows, Origin with { Version = 2 });
         Assert.Equal(own, Restore(rows, deleted, replaces: true));
@@ -103,7 +104,8 @@ public sealed class RestoreBatchSpec
 
     private static SiblingSet At(NodeId leader, SiblingSet held, RestoreOutcome expected, bool replaces = false)
     {
-        var (effects, time) = (new List<ReplicaEffect>(), new ReplicaTime(TimeSpan.Zero, Now));
+        var effects = new List<ReplicaEffect>();
+        var time = new ReplicaTime(TimeSpan.Zero, Now);
         var replica = new Replica(
             Partition, ReplicaMeta.New with { Fence = RingEpoch.First }, stoppedCleanly: false, new HashTree(1),
             new ReplicaOptions());

@@ -25,10 +25,13 @@ public sealed class RestoredObjectsSpec
     {
         Seeds.Run(0, 100, fresh: 1_000, seed =>
         {
-            var (random, saved, leader) = (new Random(seed), new TestReplicaSet(smallBytes), new TestReplicaSet().All[0]);
+            var random = new Random(seed);
+            var saved = new TestReplicaSet(smallBytes);
+            var leader = new TestReplicaSet().All[0];
             for (var step = 0; step < 20; step++)
             {
-                var (two, fields) = (random.GetItems(saved.All, 2), Fields(random.Next(8), 1 + random.Next(4)));
+                var two = random.GetItems(saved.All, 2);
+                var fields = Fields(random.Next(8), 1 + random.Next(4));
                 if (random.Next(3) == 0) two[0].Merge(two[1].State);
                 Func<KeyContent, KeyContent?>[] orders =
                     [HSet(fields, $"{step}"), HDel(fields), ExpireAt(Far), Del, IncrBy(step), RPush($"{step}", (ulong)step)];
@@ -122,7 +125,8 @@ public sealed class RestoredObjectsSpec
     [Fact]
     public void A_member_must_fit_the_limit_and_a_strong_bucket_takes_parts_too()
     {
-        var (part, bucket) = (LongList()[0], BucketDefinition.Default(3));
+        var part = LongList()[0];
+        var bucket = BucketDefinition.Default(3);
         Assert.Null(new RestoreBatch([part], false).ProblemIn(bucket, 500));
         Assert.NotNull(new RestoreBatch([part], false).ProblemIn(bucket, 499));
         Assert.Null(new RestoreBatch([part with { Version = 1 }], false)
@@ -135,10 +139,12 @@ public sealed class RestoredObjectsSpec
     public void The_results_of_committed_parts_are_merged_into_a_copy_in_causal_order(int smallBytes)
     {
         var saved = new TestReplicaSet(smallBytes);
-        var (author, behind) = (saved.All[0], saved.All[1]);
+        var author = saved.All[0];
+        var behind = saved.All[1];
         author.Run(HSet(["a", "b"], "1"));
         saved.Heal();
-        var (first, second) = (Prepared(author.Run(HDel(["a"]))), Prepared(author.Run(HSet("c", "2"))));
+        var first = Prepared(author.Run(HDel(["a"])));
+        var second = Prepared(author.Run(HSet("c", "2")));
         var copy = new PartitionCopy(behind.Holder, behind.Replica.Meta, new(0UL))
         {
             Pages = behind,
@@ -153,7 +159,8 @@ public sealed class RestoredObjectsSpec
 
         static PreparedPart Prepared(SiblingSet result)
         {
-            var (dot, step) = (result.Context.Entries[0], new TransactionStep(StepKind.Prepare, default(TransactionName)));
+            var dot = result.Context.Entries[0];
+            var step = new TransactionStep(StepKind.Prepare, default(TransactionName));
             return PreparedPart.Of(Sibling.OfValue(dot, PreparedPart.Encode(step, dot.Counter, [new(Nodes.SomeKey, result)])))!;
         }
     }
@@ -186,7 +193,8 @@ public sealed class RestoredObjectsSpec
 
     private static RestoreOutcome Write(TestReplica leader, RestoredKey key, bool replaces = false, uint run = 1)
     {
-        var (made, outcome) = (new KeyContent?[1], RestoreOutcome.Gone);
+        var made = new KeyContent?[1];
+        var outcome = RestoreOutcome.Gone;
         leader.Run(found =>
         {
             outcome = (RestoreOutcome)new RestoreBatch([key], replaces) { RunId = run }.Run([found], made, leader.Now).Span[0];

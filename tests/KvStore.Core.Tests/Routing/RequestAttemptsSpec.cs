@@ -22,7 +22,10 @@ public sealed class RequestAttemptsSpec
         {
             var random = new Random(seed);
             var attempts = new RequestAttempts(kind, Deadline);
-            var (now, applied, wasUnknown, reply) = (TimeSpan.Zero, 0, false, RequestOutcome.Rejected);
+            var now = TimeSpan.Zero;
+            var applied = 0;
+            var wasUnknown = false;
+            var reply = RequestOutcome.Rejected;
             while (attempts.Begin(now) is { } budget)
             {
                 Assert.True(budget > TimeSpan.Zero && now + budget == Deadline, $"seed {seed}: wrong budget");
@@ -73,7 +76,9 @@ public sealed class RequestAttemptsSpec
     [InlineData(RequestKind.Command, "0 10 20 40 80 160 160 160 160 160")]
     internal void A_put_gets_three_attempts_and_a_command_backs_off_until_its_deadline(RequestKind kind, string expected)
     {
-        var (attempts, now, pauses) = (new RequestAttempts(kind, Deadline), TimeSpan.Zero, new List<int>());
+        var attempts = new RequestAttempts(kind, Deadline);
+        var now = TimeSpan.Zero;
+        var pauses = new List<int>();
         while (attempts.Begin(now) is not null && attempts.OnReply(RequestOutcome.Unreachable, now) is { } pause)
         {
             pauses.Add(pause.Milliseconds);

@@ -106,7 +106,8 @@ internal sealed class History
     /// </summary>
     public void OnMinted(SimNode at, BucketKey key, RequestId request, Dot dot, SiblingSet after)
     {
-        var (node, write) = (at.Id, Writes[request]);
+        var node = at.Id;
+        var write = Writes[request];
         write.Minters.Add(node);
         // An attempt that is recognized as a repetition replaces nothing more.
         var first = write.Mints.FindIndex(mint => mint.Dot == dot);

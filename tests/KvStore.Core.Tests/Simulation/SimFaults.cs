@@ -7,7 +7,8 @@ internal static class SimFaults
 {
     public static void Schedule(SimWorld world, TimeSpan phase)
     {
-        var (random, options) = (world.Random, world.Options);
+        var random = world.Random;
+        var options = world.Options;
         void Strew(int times, Action action)
         {
             for (var i = 0; i < times; i++)

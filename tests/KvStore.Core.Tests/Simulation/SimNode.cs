@@ -75,7 +75,8 @@ internal sealed class SimNode(SimWorld world, NodeId id)
     public void Start(bool isNew)
     {
         World.Trace(Id, () => "starts");
-        (IsUp, _serial) = (true, 0);
+        IsUp = true;
+        _serial = 0;
         Life++;
         Disk.CountStart();
         Disk.Sync();
@@ -89,11 +90,16 @@ internal sealed class SimNode(SimWorld world, NodeId id)
         _antiEntropy = new SimAntiEntropy(this);
         _handoff = new SimHandoff(this, _antiEntropy);
         _hints = new SimHints(this);
-        (Health, Router, Candidacy) = (new SimHealth(this), new SimRouter(this), new SimCandidacy(this));
+        Health = new SimHealth(this);
+        Router = new SimRouter(this);
+        Candidacy = new SimCandidacy(this);
         World.NoticeFaults();
         Retirement = new SimRetirement(this);
-        if (!isNew && !_stoppedClean && meta.Tenure is { } earlier && Disk.HighestOf(earlier) is > 0 and var counter)
-            Replica.OnRecovered(earlier, counter, _effects);
+        if (!isNew && !_stoppedClean && meta.Tenure is { } earlier)
+        {
+            var counter = Disk.HighestOf(earlier);
+            if (counter > 0) Replica.OnRecovered(earlier, counter, _effects);
+        }
         Replica.CachedReplies.OnOpened(meta.IsUnused, World.Now);
         Replica.Start(_effects);
         Perform();
@@ -106,7 +112,8 @@ internal sealed class SimNode(SimWorld world, NodeId id)
         // A shutdown waits for the replica's proposals, and is not clean if it gives up.
         clean &= !Replica!.HasProposals;
         World.Trace(Id, () => clean ? "stops" : "crashes");
-        (IsUp, _stoppedClean) = (false, clean);
+        IsUp = false;
+        _stoppedClean = clean;
         Life++;
         if (clean)
             Disk.Sync();
@@ -129,7 +136,8 @@ internal sealed class SimNode(SimWorld world, NodeId id)
             Ring = World.Ring.Current;
         if (!List.HasSamePrimaries(before))
             Replica!.CachedReplies.MarkIncomplete(World.Now);
-        var (epoch, role) = (List.Epoch, List.IsPrimary(Id) ? ReplicaRole.Primary : ReplicaRole.Fallback);
+        var epoch = List.Epoch;
+        var role = List.IsPrimary(Id) ? ReplicaRole.Primary : ReplicaRole.Fallback;
         Replica!.OnFence(Call(_ => _handoff.OnFenced(epoch)), epoch, role, _effects);
         Perform();
     }
@@ -234,7 +242,8 @@ internal sealed class SimNode(SimWorld world, NodeId id)
     /// <summary>Sends a request as a link does: it arrives at most once, and a broken connection may be reported.</summary>
     public void AskOnce<T>(NodeId to, Action<SimNode, Action<T>> question, Action<T> answer, T ifLost)
     {
-        var (deliveries, answers) = (0, 0);
+        var deliveries = 0;
+        var answers = 0;
         Ask<T>(to, (node, reply) =>
         {
             if (deliveries++ == 0)

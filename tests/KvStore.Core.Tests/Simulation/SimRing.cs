@@ -65,7 +65,8 @@ internal sealed class SimRing
         var place = _world.Random.Next(3);
         var other = _world.Random.Next(3, Members.Length);
         var next = _order.ToArray();
-        (next[place], next[other]) = (_order[other], _order[place]);
+        next[place] = _order[other];
+        next[other] = _order[place];
         return next;
     }
 

@@ -22,9 +22,12 @@ internal sealed class SimWorld
 
     public SimWorld(SimOptions options, Action<string>? trace = null)
     {
-        (Options, Random, _trace) = (options, new Random(options.Seed ^ 0x5EED), trace);
+        Options = options;
+        Random = new Random(options.Seed ^ 0x5EED);
+        _trace = trace;
         LoadMilliseconds = options.LoadMilliseconds;
-        (History, Terms) = (new History(), new TermChecker(this));
+        History = new History();
+        Terms = new TermChecker(this);
         Closings = new ClosingChecker(this);
         Ring = new SimRing(this, Enumerable.Range(1, options.Nodes).Select(number => new NodeId(7, (ulong)number)));
         Nodes = [.. Ring.Members.Select(id => new SimNode(this, id))];

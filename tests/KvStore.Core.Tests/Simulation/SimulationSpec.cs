@@ -18,7 +18,8 @@ public sealed class SimulationSpec(ITestOutputHelper output)
     public void A_seed_replays_one_run_exactly(bool terms)
     {
         var options = SimOptions.Draw(1) with { Terms = terms, Failovers = 0.3 };
-        var (first, second) = (new List<string>(), new List<string>());
+        var first = new List<string>();
+        var second = new List<string>();
         Assert.Empty(SimRuns.Run(options, first.Add));
         SimRuns.Run(options, second.Add);
         Assert.Equal(first, second);

@@ -22,7 +22,8 @@ public sealed class SortedRowsSpec
         byte[][] keys = [[], [0], [0, 0], [1], [1, 0xFF], [2], [0xFF], [0xFF, 0xFF]];
         foreach (var name in (string[])["s", "t", "t\0", "u"])
             _rows.Ask(new WriteRows(LogWorld.KeyOf(name), [], [.. keys.Select(key => new SortedRow(key, [.. key, 7]))]));
-        var (read, request) = (new List<byte[]>(), new ReadRange(Table, From: [], To: null, descending, Limit: 3));
+        var read = new List<byte[]>();
+        var request = new ReadRange(Table, From: [], To: null, descending, Limit: 3);
         for (var hasMore = true; hasMore;)
         {
             (var rows, hasMore) = ReadRange.ReadReply(_rows.Ask(request));
@@ -55,8 +56,8 @@ public sealed class SortedRowsSpec
     [Fact]
     public void A_repeated_batch_gets_its_first_outcome()
     {
-        var (request, identity) =
-            (new WriteRows(Table, [new([1], null)], [new([1], [10])]), new CallIdentity(new RequestId(1, 1), 0));
+        var request = new WriteRows(Table, [new([1], null)], [new([1], [10])]);
+        var identity = new CallIdentity(new RequestId(1, 1), 0);
         _rows.Ask(request, identity);
         Assert.Equal((WriteOutcome.Written, 0), WriteRows.ReadReply(_rows.Ask(request, identity with { IsRepeat = true })));
         Assert.Empty(_rows.Written);

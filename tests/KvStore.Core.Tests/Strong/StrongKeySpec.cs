@@ -151,7 +151,8 @@ public sealed class StrongKeySpec
     {
         Seeds.Run(0, 20, fresh: 200, seed =>
         {
-            var (random, rows) = (new Random(seed), new StrongRows());
+            var random = new Random(seed);
+            var rows = new StrongRows();
             SortedSet<string>[] model = [new(StringComparer.Ordinal), new(StringComparer.Ordinal)];
             for (var batch = 0; batch < 40; batch++)
             {
@@ -278,7 +279,8 @@ public sealed class StrongKeySpec
     /// <summary>Adds or removes a run of members, deletes a set, or renames it. The model changes at once.</summary>
     private static Edit RandomEdit(Random random, SortedSet<string>[] model)
     {
-        var (kind, index) = (random.Next(10), random.Next(2));
+        var kind = random.Next(10);
+        var index = random.Next(2);
         string[] keys = index == 0 ? ["x", "y"] : ["y", "x"];
         if (kind < 2)
         {
@@ -286,7 +288,8 @@ public sealed class StrongKeySpec
             model[index] = new SortedSet<string>(StringComparer.Ordinal);
             return new Edit(keys, values => [default(StrongValue), kind == 0 ? values[0] : null]);
         }
-        var (adds, names) = (kind < 7, Enumerable.Range(random.Next(800), random.Next(1, 400)).Select(NameOf).ToList());
+        var adds = kind < 7;
+        var names = Enumerable.Range(random.Next(800), random.Next(1, 400)).Select(NameOf).ToList();
         if (adds) model[index].UnionWith(names.Select(name => Encoding.ASCII.GetString(name)));
         else model[index].ExceptWith(names.Select(name => Encoding.ASCII.GetString(name)));
         return new Edit(keys, values =>

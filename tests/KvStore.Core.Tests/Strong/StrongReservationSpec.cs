@@ -113,7 +113,8 @@ public sealed class StrongReservationSpec
     {
         var prepared = _rows.Run(Part(1, Increment("a")));
         _rows.Run(Part(2, Increment("b")));
-        var (ring, epoch) = (_rows.Ring, new RingEpoch(_rows.Ring.Epoch.Generation, 9));
+        var ring = _rows.Ring;
+        var epoch = new RingEpoch(_rows.Ring.Epoch.Generation, 9);
         var buckets = new BucketCatalogue([BucketDefinition.Default(3), LogWorld.Bucket with { CreatedAt = epoch }], []);
         _rows.Ring = new Ring(ring.Cluster, epoch, ring.Replicas, ring.Members, ring.Owners, buckets: buckets);
         _rows.Put("a", 7);

@@ -50,7 +50,8 @@ internal sealed class StrongRows
                 call.Function.Run(batch, call.Identity ?? new CallIdentity(new RequestId(9, ++_sequence), _sequence - 1)))
             .ToArray();
         batch.Flush();
-        (Written, Agenda) = (batch.Rows.ToWrites(), batch.Agenda);
+        Written = batch.Rows.ToWrites();
+        Agenda = batch.Agenda;
         Disk = Disk.With(Written);
         return results;
     }

@@ -62,7 +62,8 @@ public sealed class CommitRoutesSpec
     public void A_part_that_has_its_majority_is_not_prepared_while_no_log_has_one()
     {
         var self = Start(nodes: 3, primariesDown: 2);
-        var (single, own) = (_bucket with { Quorum = Quorum.Create(1, 1, 1) }, _ring.PartitionsOf(self, 1).First());
+        var single = _bucket with { Quorum = Quorum.Create(1, 1, 1) };
+        var own = _ring.PartitionsOf(self, 1).First();
 
         Assert.Null(_routes.Choose(_ring, single, [own], Later / 2));
         Assert.Null(_routes.Choose(_ring, single, [own], Later));

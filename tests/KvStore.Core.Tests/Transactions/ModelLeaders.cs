@@ -50,7 +50,8 @@ internal sealed class ModelLeaders(Random random, bool hasFaults)
     private (TransactionName Name, TransactionCoordinator Coordinator, TransactionPart[] Parts) Begin(int number)
     {
         var name = new TransactionName(new RequestId(1, (ulong)number), StartedAt: 0, default);
-        var (coordinator, parts) = (NewCoordinator(name), Enumerable.Range(0, Partitions).Select(PartIn).ToArray());
+        var coordinator = NewCoordinator(name);
+        var parts = Enumerable.Range(0, Partitions).Select(PartIn).ToArray();
         random.Shuffle(parts);
         parts = parts[..random.Next(2, Partitions + 1)];
         coordinator.Accept(new([.. parts], [], CallEnding.Commit) { IsContended = random.Next(2) == 0 }, Timeout);

@@ -75,8 +75,8 @@ internal sealed class PartReplica : IPageStore
     {
         var earlier = Replica.Meta.Tenure!.Value;
         Start(Replica.Meta, isClean);
-        if (!isClean && _disk.Values.Select(state => state.Context[earlier]).DefaultIfEmpty().Max() is > 0 and var highest)
-            Step(() => Replica.OnRecovered(earlier, highest, Effects));
+        var highest = _disk.Values.Select(state => state.Context[earlier]).DefaultIfEmpty().Max();
+        if (!isClean && highest > 0) Step(() => Replica.OnRecovered(earlier, highest, Effects));
     }
 
     public CommandBatch Prepare(ulong id, Func<KeyContent, KeyContent?> command, PartReplica? reads = null, int round = 1) =>
@@ -111,7 +111,8 @@ internal sealed class PartReplica : IPageStore
 
     public Refusal Receive(ImmutableArray<KeyState> states, Term term = default)
     {
-        var (sent, from) = (states.Select(one => one with { Set = Travel(one.Set) }).ToArray(), new Replicated(term, []));
+        var sent = states.Select(one => one with { Set = Travel(one.Set) }).ToArray();
+        var from = new Replicated(term, []);
         return Step(() =>
         {
             if (sent is [var only]) Replica.OnMerge(CallId.None, Replica.Fence, only.Key, only.Set, null, Now, Effects, from);

@@ -39,7 +39,8 @@ public sealed class PreparedPartSpec
     {
         PrepareOnTwo(Increment);
         _a.Restart(isClean);
-        var (first, claim) = (Assert.Single(_a.Replica.Reserved.CheckOverdue()).Part.FirstDot, _a.Replica.SeenClaim);
+        var first = Assert.Single(_a.Replica.Reserved.CheckOverdue()).Part.FirstDot;
+        var claim = _a.Replica.SeenClaim;
         Assert.False(_a.Replica.Seen.Covers(first) || claim.Origins.Covers(first) || claim.Watermarks.Covers(first));
         Assert.False(_a.Replica.OnSeenRequest(PartReplica.Epoch, [])!.Value.Seen.Covers(first));
     }
@@ -201,8 +202,11 @@ public sealed class PreparedPartSpec
     [Fact]
     public void Calls_wait_for_a_prepared_key_in_order_and_only_its_own_steps_overtake_them()
     {
-        var (queues, effects) = (new LeaderQueues(), new List<LeaderEffect>());
-        var (first, waiting, again) = (Prepare(1, Increment), Prepare(2, Increment), Prepare(1, Increment, round: 2));
+        var queues = new LeaderQueues();
+        var effects = new List<LeaderEffect>();
+        var first = Prepare(1, Increment);
+        var waiting = Prepare(2, Increment);
+        var again = Prepare(1, Increment, round: 2);
         var finish = Finish(1, TransactionDecision.Abort);
         first.Receipt = new PartReceipt(stamp: 1, changes: []);
         again.Receipt = new PartReceipt(stamp: 2, changes: []);

@@ -117,7 +117,8 @@ internal sealed class GeneratedRequests(GeneratedValues values, ComparedTable[] 
     private string KeyExpression(
         GeneratedExpressions expressions, (string Name, string Comparison, JsonObject[] Values) condition)
     {
-        var (name, value) = (expressions.Name(condition.Name), expressions.Value(condition.Values[0]));
+        var name = expressions.Name(condition.Name);
+        var value = expressions.Value(condition.Values[0]);
         var sign = condition.Comparison switch { "LT" => "<", "LE" => "<=", "GT" => ">", "GE" => ">=", "NE" => "<>", _ => "=" };
         return condition.Comparison switch
         {
@@ -131,7 +132,11 @@ internal sealed class GeneratedRequests(GeneratedValues values, ComparedTable[] 
     {
         var keys = Paged(table, request, "ScanFilter", isLegacy: values.OneIn(4));
         if (request["IndexName"] is not null || request["ReturnConsumedCapacity"] is not null) request.Remove("ConsistentRead");
-        if (values.OneIn(4)) (request["Segment"], request["TotalSegments"]) = (0, values.OneOf(1, 2, 5));
+        if (values.OneIn(4))
+        {
+            request["Segment"] = 0;
+            request["TotalSegments"] = values.OneOf(1, 2, 5);
+        }
 
         // The order of a scan differs, so only an invalid start key has a comparable result.
         if (!values.OneIn(10)) return request;

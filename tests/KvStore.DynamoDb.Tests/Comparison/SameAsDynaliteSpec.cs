@@ -31,11 +31,13 @@ public sealed class SameAsDynaliteSpec(PortNode node, ITestOutputHelper output) 
     [Fact]
     public async Task Sequences_of_requests_get_the_same_replies_and_leave_the_same_items()
     {
-        var (accepted, failedConditions) = (0, 0);
+        var accepted = 0;
+        var failedConditions = 0;
         for (var seed = 0; seed < Size.Seeds; seed++)
         {
             // Sizes differ for text that is not ASCII, so a sequence has either such text or consumed capacity.
-            var (tables, isAscii) = (ComparedTable.All($"sequence-{seed}"), seed % 2 == 0);
+            var tables = ComparedTable.All($"sequence-{seed}");
+            var isAscii = seed % 2 == 0;
             var requests =
                 new GeneratedRequests(new GeneratedValues(new Random(seed), isAscii), tables, asksForCapacity: isAscii);
             foreach (var table in tables) await Create(table);
@@ -57,9 +59,12 @@ public sealed class SameAsDynaliteSpec(PortNode node, ITestOutputHelper output) 
     [Fact]
     public async Task Damaged_requests_get_the_same_errors()
     {
-        var (values, tables) = (new GeneratedValues(new Random(41), isAscii: true), ComparedTable.All("missing"));
-        var (requests, mutations) = (new GeneratedRequests(values, tables, asksForCapacity: true), new Mutations(values));
-        var (errors, tolerated) = (new List<string>(), new List<string>());
+        var values = new GeneratedValues(new Random(41), isAscii: true);
+        var tables = ComparedTable.All("missing");
+        var requests = new GeneratedRequests(values, tables, asksForCapacity: true);
+        var mutations = new Mutations(values);
+        var errors = new List<string>();
+        var tolerated = new List<string>();
         for (var i = 0; i < Count; i++)
         {
             var (operation, request) = requests.Next();
@@ -84,7 +89,8 @@ public sealed class SameAsDynaliteSpec(PortNode node, ITestOutputHelper output) 
         await Create(table);
         await Assert.AllAsync(KnownDifferences.All, async known =>
         {
-            var (expected, actual) = (await Reply(_dynalite.Port, known), await Reply(node.Port, known));
+            var expected = await Reply(_dynalite.Port, known);
+            var actual = await Reply(node.Port, known);
             var part = known.Expected.Replace('\'', '"');
             Assert.True(
                 actual.Contains(part, StringComparison.Ordinal) && !expected.Contains(part, StringComparison.Ordinal),

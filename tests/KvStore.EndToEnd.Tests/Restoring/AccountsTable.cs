@@ -57,7 +57,8 @@ internal sealed class AccountsTable(string endpoint)
 
     private async Task<JsonElement> Repeat(string operation, string members)
     {
-        var (isDone, text) = (false, "");
+        var isDone = false;
+        var text = "";
         await Waiting.Until(
             async () =>
             {

@@ -78,7 +78,8 @@ public sealed class FollowedClusterSpec(ITestOutputHelper output) : IAsyncLifeti
     {
         await RunFor(10);
         if (isNodeFrozen) await _cluster[3].Pause();
-        var (end, worst) = (Now.AddSeconds(28), 0.0);
+        var end = Now.AddSeconds(28);
+        var worst = 0.0;
         for (; Now < end; await RunFor(0.2)) worst = Math.Max(worst, (Now - await _follower.RestorableThrough()).TotalSeconds);
         var destroyed = Now;
         await Destroy();
@@ -194,7 +195,8 @@ public sealed class FollowedClusterSpec(ITestOutputHelper output) : IAsyncLifeti
 
     private async Task WithoutFailures(Func<Task> fault)
     {
-        var (began, requests) = (Now, _load.Requests);
+        var began = Now;
+        var requests = _load.Requests;
         _load.Failures.Clear();
         await fault();
         var rate = (_load.Requests - requests) / (Now - began).TotalSeconds;

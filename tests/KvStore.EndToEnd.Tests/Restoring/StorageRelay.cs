@@ -40,8 +40,10 @@ internal sealed class StorageRelay : IDisposable
     private async Task Forward(NetworkStream from, NetworkStream to)
     {
         var buffer = new byte[64 * 1024];
-        while (await from.ReadAsync(buffer) is > 0 and var read)
+        while (true)
         {
+            var read = await from.ReadAsync(buffer);
+            if (read == 0) break;
             if (IsAway)
             {
                 HasDropped = true;

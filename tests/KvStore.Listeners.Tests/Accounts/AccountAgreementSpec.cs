@@ -37,7 +37,8 @@ public sealed class AccountAgreementSpec : IAsyncLifetime
     {
         await Change(0, Create("app"));
         await Change(0, Create("other"));
-        var (running, down) = ((await LogIn(1, "app")).Login!, Node(2).Settings.Id);
+        var running = (await LogIn(1, "app")).Login!;
+        var down = Node(2).Settings.Id;
         await _cluster.StopAsync(2);
         var unconfirmed = (await Change(0, new AccountChange.Drop(["app"]))).Unconfirmed;
         Assert.Contains(down, unconfirmed);

@@ -37,7 +37,8 @@ public sealed class AccountEndpointsSpec(AccountsFixture node) : IClassFixture<A
     public async Task An_invalid_change_is_refused_and_audited_without_its_secret(int status, string request, string? body)
     {
         using var admin = new HttpCaller(node, "admin");
-        var (epoch, entries) = (node.Node.Ring.Epoch, (await admin.Audit("outcome=refused")).Length);
+        var epoch = node.Node.Ring.Epoch;
+        var entries = (await admin.Audit("outcome=refused")).Length;
         var reply = await admin.Send(request, body);
         Assert.Equal((status, epoch), (reply.Status, node.Node.Ring.Epoch));
         Assert.Contains("Nothing was changed", reply.Body, StringComparison.Ordinal);

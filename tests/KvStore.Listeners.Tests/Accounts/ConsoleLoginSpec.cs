@@ -71,7 +71,8 @@ public sealed class ConsoleLoginSpec(AccountsFixture node) : IClassFixture<Accou
     [Fact]
     public async Task The_palette_of_an_application_needs_an_admin_whatever_its_name_and_is_audited_without_its_values()
     {
-        var (palette, command) = (new ApplicationPalette(), new Command("uptime", "show", [Tuple.Create("-p", "secret")]));
+        var palette = new ApplicationPalette();
+        var command = new Command("uptime", "show", [Tuple.Create("-p", "secret")]);
         var caller = new Caller(new LoginPort("console", ""), Remote: null);
         using var writer = new ConsoleSession(node.Node.Accounts.Audit, caller, new Login("app", Rights.Of(Role.Write)));
         using var owner = new ConsoleSession(node.Node.Accounts.Audit, caller, new Login("app", Rights.All));

@@ -145,7 +145,8 @@ public sealed partial class EveryRightSpec
                 var before = await admin.Send($"GET {start}/objects/{key}");
                 foreach (var request in requests.Append("HEAD "))
                 {
-                    var (url, isRead) = (Url(kind, request), request is "GET " or "HEAD ");
+                    var url = Url(kind, request);
+                    var isRead = request is "GET " or "HEAD ";
                     var hasValue = !isRead && request is not ("POST ?increment=1" or ['D', ..]) && ValueFor(kind) is not null;
                     var status = await caller.Status(url, hasValue ? "2" : null);
                     Assert.Equal((url, !(isRead ? mayRead : mayWrite)), (url, status == 403));
@@ -176,7 +177,8 @@ public sealed partial class EveryRightSpec
         using HttpCaller caller = new(Fixture, account), admin = new(Fixture, "admin");
         foreach (var prefix in (string[])["other", "own"])
         {
-            var (path, (mayRead, mayWrite)) = ($"/v1/tables/{prefix}-http", MayUseKey(account, "other", prefix));
+            var path = $"/v1/tables/{prefix}-http";
+            var (mayRead, mayWrite) = MayUseKey(account, "other", prefix);
             await admin.Json($"PUT {path}", Definition);
             var listed = (await caller.Send("GET /v1/tables")).Body;
             Assert.Equal(mayRead, listed.Contains($"{prefix}-http", StringComparison.Ordinal));
@@ -207,7 +209,8 @@ public sealed partial class EveryRightSpec
     private static Task<(int Status, string Body)> SendRoute(HttpCaller caller, string route)
     {
         var parts = route.Replace("{file?}", "", StringComparison.Ordinal).Split(' ');
-        var (path, rest) = (RouteValue().Replace(parts[1], HttpTarget), parts.ElementAtOrDefault(2));
+        var path = RouteValue().Replace(parts[1], HttpTarget);
+        var rest = parts.ElementAtOrDefault(2);
         return caller.Send(
             $"{(parts[0] == "*" ? "GET" : parts[0])} {path}{(rest is ['?', ..] ? rest : "")}", rest is ['{', ..] ? rest : null);
     }

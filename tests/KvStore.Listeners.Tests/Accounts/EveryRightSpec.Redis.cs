@@ -23,7 +23,8 @@ public sealed partial class EveryRightSpec
     [Fact]
     public void A_Redis_command_or_subcommand_without_a_rule_cannot_be_registered()
     {
-        var (guard, client) = (new CommandGuard(TestAccounts.Open()), RedisCommands.Find("CLIENT")!);
+        var guard = new CommandGuard(TestAccounts.Open());
+        var client = RedisCommands.Find("CLIENT")!;
         RespCommandInfo[] additions =
         [
             RespCommandGroup.Server.Sync("NEW", 1, CommandFlags.Reads, "", _ => RespReply.Ok),
@@ -77,8 +78,10 @@ public sealed partial class EveryRightSpec
     private static bool IsRedisAllowed(string account, Need need, bool hasForeignName, bool inForeignBucket, bool hasDatabases)
     {
         var writes = !account.EndsWith("reader", StringComparison.Ordinal);
-        var (allBuckets, allKeys) = (account != "bucket-writer", account is not ("key-writer" or "key-reader"));
-        var (bucket, channel) = (allBuckets || !inForeignBucket, account != "channel-writer" || !hasForeignName);
+        var allBuckets = account != "bucket-writer";
+        var allKeys = account is not ("key-writer" or "key-reader");
+        var bucket = allBuckets || !inForeignBucket;
+        var channel = account != "channel-writer" || !hasForeignName;
         return need switch
         {
             Need.Account => true,
@@ -130,7 +133,9 @@ public sealed partial class EveryRightSpec
         if (!isScriptable || (use.Need == Need.Publish && use.Database != 0)) yield break;
         yield return redis.Run(["EVAL", "return redis.pcall(unpack(ARGV))", "0", .. use.Words]);
         redis.SendTogether(["MULTI"], use.Words, ["EXEC"]);
-        var (_, queued, executed) = (redis.Next(), redis.Next(), redis.Next());
+        _ = redis.Next();
+        var queued = redis.Next();
+        var executed = redis.Next();
         Assert.Equal(queued != "+QUEUED", executed.StartsWith("-EXECABORT", StringComparison.Ordinal));
         yield return queued == "+QUEUED" ? executed : queued;
     }
@@ -142,7 +147,8 @@ public sealed partial class EveryRightSpec
         SeedRedis(admin);
         bystander.Say("PSUBSCRIBE *{t}*");
         bystander.Say("SSUBSCRIBE own{t}0");
-        var (before, uses) = (RedisState(admin), RedisUses(account, port == Fixture.RedisPort).ToLookup(use => use.IsAllowed));
+        var before = RedisState(admin);
+        var uses = RedisUses(account, port == Fixture.RedisPort).ToLookup(use => use.IsAllowed);
         Assert.Empty(uses[false].SelectMany(Surprises).ToList());
         Assert.Equal(before, RedisState(admin));
         Assert.Equal("*[$pong $]", bystander.Say("PING"));

@@ -188,8 +188,10 @@ public sealed partial class EveryRightSpec
 
         private static IEnumerable<(IWireMessage, Need)> OnKey(string bucket, string name)
         {
-            var (key, strong) = (KeyOf($"{bucket}-wire", name), KeyOf($"{bucket}-rows", name));
-            var (read, write) = (new Need(Role.Read, bucket, name), new Need(Role.Write, bucket, name));
+            var key = KeyOf($"{bucket}-wire", name);
+            var strong = KeyOf($"{bucket}-rows", name);
+            var read = new Need(Role.Read, bucket, name);
+            var write = new Need(Role.Write, bucket, name);
             var ifAbsent = new StrongOperation.CompareAndSet(new StrongExpectation.IsAbsent(), Value);
             var restored = new RestoreBatch([new RestoredKey(key.Key, [new RestoredValue(Value, 0)], Version: 0)], true);
             var set = InvocationCodec.Encode(Transaction.Of([], [new Invocation("SET", [key.Key.Memory, Value])]));
@@ -211,7 +213,9 @@ public sealed partial class EveryRightSpec
 
         private static IEnumerable<(IWireMessage, Need)> OnRows(string bucket)
         {
-            var (slice, id, all) = (SliceOf(bucket), Key.Of("own"), new SnapshotCriteria(0, 9, 0, 9));
+            var slice = SliceOf(bucket);
+            var id = Key.Of("own");
+            var all = new SnapshotCriteria(0, 9, 0, 9);
             SortedRequest[] reads =
             [
                 new GetRows(slice, [Value]), new ReadRange(slice, [], null, Descending: false, 1),
@@ -233,7 +237,9 @@ public sealed partial class EveryRightSpec
 
         private static IEnumerable<(IWireMessage, Need)> OnBucket(string bucket)
         {
-            var (name, fresh, one) = (BucketName.Create($"{bucket}-wire"), BucketName.Create("own-new"), Quorum.Create(1, 1, 1));
+            var name = BucketName.Create($"{bucket}-wire");
+            var fresh = BucketName.Create("own-new");
+            var one = Quorum.Create(1, 1, 1);
             return
             [
                 (new ListKeys(Next, name, default, Max: 10, Budget), new Need(Role.Read, bucket)),
@@ -251,7 +257,9 @@ public sealed partial class EveryRightSpec
 
         private static IEnumerable<(IWireMessage, Need)> OfNodes()
         {
-            var (key, strong, epoch) = (KeyOf("own-wire", "own"), KeyOf("own-rows", "own"), new RingEpoch(1, 1));
+            var key = KeyOf("own-wire", "own");
+            var strong = KeyOf("own-rows", "own");
+            var epoch = new RingEpoch(1, 1);
             IWireMessage[] requests =
             [
                 new Put(Next, key, Value, Budget) { ForwardedAtEpoch = epoch },

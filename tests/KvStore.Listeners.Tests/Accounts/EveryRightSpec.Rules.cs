@@ -60,7 +60,8 @@ public sealed partial class EveryRightSpec
     {
         using var server = await RedisServer.Start();
         using RawRedis theirs = new(server.Port), ours = Fixture.Redis("admin");
-        var (random, differences) = (new Random(69), new Dictionary<string, string>());
+        var random = new Random(69);
+        var differences = new Dictionary<string, string>();
         var samples = All.Where(one => one.Words[0] is not ("SENTINEL" or ['K', 'V', '.', ..])).ToList();
         string[] categories = [.. NamedCommand.NamesOf(~CommandCategories.None).Select(name => $"@{name}")];
         for (var round = 0; round < 2 * categories.Length; round++)
@@ -76,7 +77,9 @@ public sealed partial class EveryRightSpec
             {
                 var words = Array.ConvertAll(sample, word => word is "@" or "&" ? $"{"bbrrwwsx"[random.Next(8)]}" : word);
                 string[] dryRun = ["ACL", "DRYRUN", Ruled, .. words];
-                var (expected, actual, inScript) = (theirs.Run(dryRun), ours.Run(dryRun), IsAllowedInScript(words));
+                var expected = theirs.Run(dryRun);
+                var actual = ours.Run(dryRun);
+                var inScript = IsAllowedInScript(words);
                 var isAllowed = expected == "+OK";
                 if (isAllowed != (actual == "+OK") || inScript == !isAllowed)
                     differences.TryAdd(words[0], $"{rules}: {string.Join(' ', words)}: {expected}, {actual}, {inScript}");
@@ -181,7 +184,8 @@ public sealed partial class EveryRightSpec
     /// <summary>Decides as a leader does, with the rights that a script has carried. Null if no script can call it.</summary>
     private bool? IsAllowedInScript(string[] words)
     {
-        var (call, rights) = (InvocationOf(words), Fixture.Node.Accounts.Catalogue.Find(Ruled)!.Rights);
+        var call = InvocationOf(words);
+        var rights = Fixture.Node.Accounts.Catalogue.Find(Ruled)!.Rights;
         if (CommandTable.Find(call.Name)?.Has(CommandFlags.Internal) != false) return null;
         if (!CommandTable.TryParse(call, out var command, out _)) return null;
         Assert.True(CommandTable.TryParse(RestrictedCommand.Of(rights, InvocationOf(["EVAL", "", "0"])), out var script, out _));

@@ -59,7 +59,8 @@ public sealed partial class RedisAccountsSpec(AccountsFixture node) : IClassFixt
         Assert.Equal("_$", keys.Say("RANDOMKEY"));
         admin.Say("SET own1 v");
         Assert.Equal(("*[$own1]", ":1", "$own1"), (keys.Say("KEYS *"), keys.Say("DBSIZE"), keys.Say("RANDOMKEY")));
-        var (found, cursor) = (new List<string>(), "0");
+        var found = new List<string>();
+        var cursor = "0";
         do
         {
             var page = ReplyTree.Of(keys.Ask("SCAN", cursor));

@@ -49,7 +49,8 @@ public sealed class RemovalPropertySpec(OpenDefaultSpec.OpenNode node) : IClassF
                 ring = WireCodec.DecodeRing(WireCodec.EncodeRing(next));
                 var after = await Granted(accounts, ring);
                 Assert.True(after.IsSubsetOf(before), $"seed {seed}, step {step}: {after.Except(before).FirstOrDefault()}");
-                (before, removals) = (after, removals + 1);
+                before = after;
+                removals++;
             }
         }
         Assert.InRange(removals, 30, int.MaxValue);
@@ -133,7 +134,8 @@ public sealed class RemovalPropertySpec(OpenDefaultSpec.OpenNode node) : IClassF
 
     private static async Task<LoginResult> WithoutKey(Authenticator accounts, Caller caller)
     {
-        var (request, login) = (new DefaultHttpContext().Request, default(Login));
+        var request = new DefaultHttpContext().Request;
+        var login = default(Login);
         request.Headers.Authorization = "AWS4-HMAC-SHA256 Credential=local/day, SignedHeaders=host, Signature=0";
         request.Headers.Date = "today";
         var signature = new RequestSignature(request);

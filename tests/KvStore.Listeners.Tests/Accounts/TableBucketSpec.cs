@@ -58,8 +58,10 @@ public sealed class TableBucketSpec(AccountsFixture node) : IClassFixture<Accoun
 
     private static IWireMessage[] WireRequests()
     {
-        var (key, log) = (new BucketKey(TableBucket.Name, Key.Of("k")), PartitionKeys.Of(default, 64));
-        var (value, sequence) = (new byte[] { 1 }, 0UL);
+        var key = new BucketKey(TableBucket.Name, Key.Of("k"));
+        var log = PartitionKeys.Of(default, 64);
+        var value = new byte[] { 1 };
+        var sequence = 0UL;
         var restored = new RestoreBatch([new RestoredKey(key.Key, [new RestoredValue(value, 0)], Version: 0)], true);
         RowRequest[] rows = [new ListTables("", 9), new CreateTable(Orders with { Name = "other" }), new GetRows(key, [value])];
         return

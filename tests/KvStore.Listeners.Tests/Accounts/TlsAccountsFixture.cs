@@ -8,7 +8,11 @@ public sealed class TlsAccountsFixture : AccountsFixture
 {
     public const int MaxStrangers = 8;
 
-    public TlsAccountsFixture() => (UsesTls, Settings) = (true, [$"akka.remote.dot-netty.tcp.max-strangers={MaxStrangers}"]);
+    public TlsAccountsFixture()
+    {
+        UsesTls = true;
+        Settings = [$"akka.remote.dot-netty.tcp.max-strangers={MaxStrangers}"];
+    }
 
     public string AuthorityFile => Path.Combine(Folder, "node.ca.pem");
 

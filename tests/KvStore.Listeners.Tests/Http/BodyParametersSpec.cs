@@ -52,7 +52,8 @@ public sealed class BodyParametersSpec
     {
         var context = new DefaultHttpContext();
         context.SetEndpoint(new Endpoint(requestDelegate: null, new EndpointMetadataCollection(RouteRule.Admin), "change"));
-        (context.Request.Method, context.Request.ContentType) = (method, type);
+        context.Request.Method = method;
+        context.Request.ContentType = type;
         context.Request.QueryString = new QueryString(query);
         context.Request.Body = new MemoryStream(Encoding.UTF8.GetBytes(body));
         var seen = "";

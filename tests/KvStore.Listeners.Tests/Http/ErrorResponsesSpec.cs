@@ -28,7 +28,8 @@ public sealed class ErrorResponsesSpec
     [Fact]
     public async Task A_response_that_has_a_message_keeps_it() => Assert.Equal("mine", await Ask(409, context =>
     {
-        (context.Response.StatusCode, context.Response.ContentType) = (409, "text/plain");
+        context.Response.StatusCode = 409;
+        context.Response.ContentType = "text/plain";
         return context.Response.WriteAsync("mine");
     }));
 

@@ -67,7 +67,9 @@ public sealed class GeneratedRequestsSpec(HttpNode node) : IClassFixture<HttpNod
     {
         var context = new DefaultHttpContext();
         context.SetEndpoint(new Endpoint(requestDelegate: null, new EndpointMetadataCollection(RouteRule.Admin), "change"));
-        (context.Request.Method, context.Request.ContentType, context.Request.Body) = ("PUT", type, new MemoryStream(body));
+        context.Request.Method = "PUT";
+        context.Request.ContentType = type;
+        context.Request.Body = new MemoryStream(body);
         context.Request.QueryString = new QueryString(query);
         var isBucket = false;
         BodyParameters.Read(context, reached =>

@@ -123,7 +123,8 @@ public sealed class ObjectEndpointsSpec(HttpNode node) : IClassFixture<HttpNode>
     [InlineData("sorted-sets", """{"member":"#","score":#}""")]
     public async Task Pages_give_back_what_was_posted(string kind, string item)
     {
-        var (url, seen) = ($"/v1/{kind}/paged-{kind}", new List<string>());
+        var url = $"/v1/{kind}/paged-{kind}";
+        var seen = new List<string>();
         var items = Enumerable.Range(1000, 1000).Select(number => item.Replace("#", $"{number}", StringComparison.Ordinal))
             .ToList();
         await Holds($"POST paged-{kind} {{\"items\":[{string.Join(',', items)}]}} -> 200", $"/v1/{kind}");
@@ -168,7 +169,8 @@ public sealed class ObjectEndpointsSpec(HttpNode node) : IClassFixture<HttpNode>
     [InlineData("sorted-sets", """{"member":"#","score":1}""", "")]
     public async Task Pages_of_long_items_hold_fewer_items_and_link_to_the_next(string kind, string item, string start)
     {
-        var (url, pages) = ($"/v1/{kind}/long-{kind}?{start}", new List<string[]>());
+        var url = $"/v1/{kind}/long-{kind}?{start}";
+        var pages = new List<string[]>();
         var items = Enumerable.Range(1, 5)
             .Select(number => item.Replace("#", $"{new string('x', 400_000)}{number}", StringComparison.Ordinal)).ToList();
         await Holds($"POST long-{kind} {{\"items\":[{string.Join(',', items)}]}} -> 200", $"/v1/{kind}");
@@ -236,10 +238,12 @@ public sealed class ObjectEndpointsSpec(HttpNode node) : IClassFixture<HttpNode>
 
     private async Task Holds(string line, string start = "/v1")
     {
-        var (request, expected) = (line.Split(" -> ")[0].Split(' ', 3), line.Split(" -> ")[1]);
+        var request = line.Split(" -> ")[0].Split(' ', 3);
+        var expected = line.Split(" -> ")[1];
         using var body = request.Length == 3 ? new StringContent(request[2]) : null;
         using var answer = await node.Send(request[0], $"{start}/{request[1]}", body);
-        var (status, text) = ($"{(int)answer.StatusCode}", await answer.Content.ReadAsStringAsync());
+        var status = $"{(int)answer.StatusCode}";
+        var text = await answer.Content.ReadAsStringAsync();
         Assert.True(
             status == expected[..3] && text.Contains(expected[3..].Trim(), StringComparison.Ordinal),
             $"{start}: {line}, but {status} {text}");

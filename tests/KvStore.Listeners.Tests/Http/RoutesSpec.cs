@@ -65,7 +65,9 @@ public sealed class RoutesSpec() : ActorSpec(TestNodes.ConfigOf(TestNodes.Alone)
     {
         using var body = new MemoryStream();
         var context = new DefaultHttpContext { RequestServices = _app.Services };
-        (context.Request.Method, context.Request.QueryString, context.Response.Body) = (method, new QueryString(query), body);
+        context.Request.Method = method;
+        context.Request.QueryString = new QueryString(query);
+        context.Response.Body = body;
         using var access = new RequestAccess(context, Login.Node, RouteRule.Read);
         context.Features.Set(access);
         await route.RequestDelegate!(context);

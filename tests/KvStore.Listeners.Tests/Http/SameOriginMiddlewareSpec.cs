@@ -81,7 +81,9 @@ public sealed class SameOriginMiddlewareSpec
         bool Passes(string scheme, bool isOpen)
         {
             var request = new DefaultHttpContext().Request;
-            (request.Scheme, request.Host, request.Headers.AcceptLanguage) = (scheme, new HostString(host), "*");
+            request.Scheme = scheme;
+            request.Host = new HostString(host);
+            request.Headers.AcceptLanguage = "*";
             return new SameOriginMiddleware(false, "public.example") { NodeName = "node.example", IsOpen = () => isOpen }
                 .WhyRefused(request, isHealthCheck: false) is null;
         }

@@ -24,7 +24,8 @@ public sealed class UpdatesSpec(HttpNode node) : IClassFixture<HttpNode>
     [MemberData(nameof(Policies))]
     public async Task Of_writes_on_the_same_condition_one_wins_and_returns_a_usable_ETag(string policy)
     {
-        var (key, condition) = (await KeyIn(policy, "owner"), "If-None-Match: *");
+        var key = await KeyIn(policy, "owner");
+        var condition = "If-None-Match: *";
         for (var round = 0; round < 5; round++)
         {
             var answers = await AtOnce(client => node.Put($"{key}?ttl=3600", $"{client}", condition));

@@ -32,7 +32,8 @@ public sealed class ValueBodySpec
     private static async Task<string?> Read(int length, RequestMemory.Share share, long? announced = null)
     {
         var request = new DefaultHttpContext().Request;
-        (request.Body, request.ContentLength) = (new MemoryStream(new byte[length]), announced ?? length);
+        request.Body = new MemoryStream(new byte[length]);
+        request.ContentLength = announced ?? length;
         return (await ValueBody.Read(request, 1024 * 1024, share)).Problem?.Code;
     }
 }

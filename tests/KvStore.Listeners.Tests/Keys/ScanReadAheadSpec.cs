@@ -18,7 +18,8 @@ public sealed class ScanReadAheadSpec
     public ScanReadAheadSpec()
     {
         var runtime = ListenerRuntime.Machine with { Time = _clock, Random = new Random(1) };
-        (_node, _other) = (new(runtime), new(runtime));
+        _node = new(runtime);
+        _other = new(runtime);
     }
 
     [Fact]

@@ -13,7 +13,8 @@ public sealed class ClientQueueSpec : ActorSpec
     public void Requests_wait_in_order_up_to_a_total_size()
     {
         const ulong Fitting = 512;
-        var (time, value) = (TimeSpan.FromHours(1), new byte[ClientQueue.MaxSmallBytes / (int)Fitting]);
+        var time = TimeSpan.FromHours(1);
+        var value = new byte[ClientQueue.MaxSmallBytes / (int)Fitting];
         var gate = new AdmissionGate(Sys.Scheduler, time, ceiling: 0);
         var sender = ClientSender.Of(Sys, TestActor, gate, RequestMemory.Unlimited());
         var queue = new ClientQueue(sender, gate, ThreadPoolQueue.Instance);

@@ -141,7 +141,9 @@ public sealed class RequestBatchingSpec : ActorSpec
     [Fact]
     public async Task A_run_is_answered_in_order_and_holds_only_the_memory_of_unanswered_commands()
     {
-        var (node, pipe, callers) = (new RequestMemory(1 << 30), new Pipe(), new List<IKeyCaller>());
+        var node = new RequestMemory(1 << 30);
+        var pipe = new Pipe();
+        var callers = new List<IKeyCaller>();
         var limits = new RespLimits { Memory = node };
         var command = RespCommandGroup.Server.Sync("ONE", 2, CommandFlags.None, "", _ => RespReply.Ok) with { TryStart = Hold };
         using var memory = new ConnectionMemory(limits);

@@ -19,7 +19,8 @@ public sealed class ConnectionTurnsSpec : ActorSpec
         using var client = new Socket(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp);
         await client.ConnectAsync(listener.LocalEndpoint);
         using var socket = await listener.AcceptSocketAsync();
-        var (gate, limits) = (new AdmissionGate(Sys.Scheduler, HangGuard.Timeout, ceiling: 0), new RespLimits());
+        var gate = new AdmissionGate(Sys.Scheduler, HangGuard.Timeout, ceiling: 0);
+        var limits = new RespLimits();
         using var memory = new ConnectionMemory(limits);
         using var metrics = new ListenerMetrics();
         var pipeline =

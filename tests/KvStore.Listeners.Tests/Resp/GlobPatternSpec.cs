@@ -41,7 +41,8 @@ public sealed class GlobPatternSpec
     public void A_pattern_that_backtracks_much_matches_like_its_regular_expression()
     {
         string[] items = ["a", "b", "?", "*", "**", "[ab]", "[^a]", "[b-c]"];
-        var (random, matched) = (new Random(1), 0);
+        var random = new Random(1);
+        var matched = 0;
         for (var i = 0; i < 500; i++)
         {
             var pattern = $"*{new string('a', random.Next(120, 130))}b{string.Concat(random.GetItems(items, random.Next(6)))}";

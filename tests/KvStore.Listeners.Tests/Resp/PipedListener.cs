@@ -48,7 +48,8 @@ internal sealed class PipedListener : IConnectionLifetimeNotificationFeature, ID
 
     public Client Connect()
     {
-        var (toServer, toClient) = (new Pipe(), new Pipe());
+        var toServer = new Pipe();
+        var toClient = new Pipe();
         var connection = new DefaultConnectionContext { Transport = new Duplex(toServer.Reader, toClient.Writer) };
         connection.Features.Set<IConnectionLifetimeNotificationFeature>(this);
         var served = new RespConnectionHandler(_listener, Limits, _metrics).OnConnectedAsync(connection);

@@ -81,7 +81,8 @@ public sealed class PushesAndBlockingSpec : IDisposable
     [Fact]
     public async Task A_cleanup_runs_once_at_RESET_or_when_the_connection_is_closed()
     {
-        var (client, runs) = (_node.Connect(), new List<string>());
+        var client = _node.Connect();
+        var runs = new List<string>();
         client.Session.AddCleanup(() => runs.Add("first"));
         await client.Send("RESET\r\nBLOCK\r\n");
         await _started.Task.WaitAsync(PipedListener.Timeout);
@@ -109,7 +110,8 @@ public sealed class PushesAndBlockingSpec : IDisposable
     {
         var memory = new RequestMemory(1 << 30);
         _node.Limits = new RespLimits { MaxPushBytes = 1 << 20, Pushes = new PushMemory(memory) };
-        var (client, most) = (_node.Connect(), 0L);
+        var client = _node.Connect();
+        var most = 0L;
         var accepted = Enumerable.Range(0, 2000).TakeWhile(_ =>
         {
             most = Math.Max(most, memory.Held);
@@ -125,7 +127,8 @@ public sealed class PushesAndBlockingSpec : IDisposable
     public async Task When_pushes_fill_their_share_of_the_node_the_client_that_is_furthest_behind_is_disconnected()
     {
         _node.Limits = new RespLimits { Pushes = new PushMemory(new RequestMemory(8 << 20)) };
-        var (stalled, other) = (_node.Connect(), _node.Connect());
+        var stalled = _node.Connect();
+        var other = _node.Connect();
         Assert.All(Enumerable.Range(0, 1800), _ => Assert.True(stalled.Session.Push(Large())));
         Assert.All(Enumerable.Range(0, 600), _ => Assert.True(other.Session.Push(Large())));
         await stalled.Ended;

@@ -29,7 +29,9 @@ public sealed class ReservedRepliesSpec(LargeValueNode node) : IClassFixture<Lar
         observer.Require("KV.USE", bucket);
         client.Require("MSET", "a", Value, "b", Value, "{a}n", "0");
         if (pipeline.Contains("list", StringComparison.Ordinal)) client.Require("RPUSH", "list", Value);
-        var (memory, commands, replies) = (node.Node.RequestMemory, pipeline.Split(';'), "");
+        var memory = node.Node.RequestMemory;
+        var commands = pipeline.Split(';');
+        var replies = "";
         using (RequestMemory.Share full = memory.Open(), overdrawn = memory.Open())
         {
             full.Change(memory.Limit / 4 * 3);
@@ -99,7 +101,8 @@ public sealed class ReservedRepliesSpec(LargeValueNode node) : IClassFixture<Lar
     public void An_idle_node_sends_a_second_request_only_for_a_reply_over_one_MiB(int bytes, int requests)
     {
         using var client = new RespConnection(node.Port);
-        var (gateway, sent) = (node.Services.GetRequiredService<RespListener>().Spaces.Gateway, 0);
+        var gateway = node.Services.GetRequiredService<RespListener>().Spaces.Gateway;
+        var sent = 0;
         client.Require("SET", "a", Value[..bytes]);
         gateway.WriteObserver = (_, _) => sent++;
         client.Require("GETDEL", "a");

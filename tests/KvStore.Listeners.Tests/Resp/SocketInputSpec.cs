@@ -10,11 +10,15 @@ public sealed class SocketInputSpec
     [Fact]
     public async Task Bytes_that_are_not_consumed_precede_the_next_read()
     {
-        var (random, sent, received) = (new Random(1), new byte[500_000], new List<byte>());
+        var random = new Random(1);
+        var sent = new byte[500_000];
+        var received = new List<byte>();
         random.NextBytes(sent);
         var input = new SocketInput(new FakeSocket(sent));
-        while (await input.ReadAsync() is not { IsCompleted: true, Buffer.IsEmpty: true } and var read)
+        while (true)
         {
+            var read = await input.ReadAsync();
+            if (read is { IsCompleted: true, Buffer.IsEmpty: true }) break;
             var taken = read.Buffer.Slice(0, Math.Min(read.Buffer.Length, random.Next(6000)));
             received.AddRange(taken.ToArray());
             input.AdvanceTo(taken.End, random.Next(2) == 0 ? taken.End : read.Buffer.End);

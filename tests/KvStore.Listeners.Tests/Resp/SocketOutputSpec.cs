@@ -11,7 +11,8 @@ public sealed class SocketOutputSpec
     [Fact]
     public async Task For_HTTP_a_failed_flush_closes_the_connection_instead_of_throwing()
     {
-        var (socket, isClosed) = (new MemoryStream(), false);
+        var socket = new MemoryStream();
+        var isClosed = false;
         await socket.DisposeAsync();
         var output = new HttpOutput(new SocketOutput(new StreamSocket(socket)), () => Task.FromResult(isClosed = true));
 
@@ -25,7 +26,8 @@ public sealed class SocketOutputSpec
     [InlineData(300_000, false)]
     public async Task A_flush_sends_all_buffers_in_order_and_waits_only_for_a_full_socket(int length, bool fits)
     {
-        var (socket, bytes) = (new Pipe(), new byte[length]);
+        var socket = new Pipe();
+        var bytes = new byte[length];
         new Random(1).NextBytes(bytes);
         var output = new SocketOutput(new StreamSocket(socket.Writer.AsStream()));
         output.Write(bytes);

@@ -62,7 +62,8 @@ public sealed class StackExchangeRedisSpec(RespNode node) : IClassFixture<RespNo
     [Fact]
     public async Task Only_the_holder_of_a_lock_extends_and_releases_it()
     {
-        var (keys, day) = (_redis.GetDatabase(), TimeSpan.FromDays(1));
+        var keys = _redis.GetDatabase();
+        var day = TimeSpan.FromDays(1);
         Assert.Equal(
             (true, false), (await keys.LockTakeAsync("door", "mine", day), await keys.LockTakeAsync("door", "yours", day)));
         Assert.Equal(

@@ -88,7 +88,9 @@ public sealed class TicklessSchedulerSpec() : ActorSpec(TicklessScheduler.Settin
     [Fact]
     public async Task At_shutdown_pending_items_run_once_and_new_ones_are_refused()
     {
-        var (once, repeated, cancelled) = (0, 0, 0);
+        var once = 0;
+        var repeated = 0;
+        var cancelled = 0;
         var off = new Cancelable(Sys.Scheduler);
         Sys.Scheduler.Advanced.ScheduleOnce(Long, () => once++);
         Sys.Scheduler.Advanced.ScheduleRepeatedly(Long, Long, () => repeated++);

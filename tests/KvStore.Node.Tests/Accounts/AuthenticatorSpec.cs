@@ -34,7 +34,8 @@ public sealed class AuthenticatorSpec() : ActorSpec(TestClock.Configuration)
     public async Task Both_passwords_work_and_removing_one_revokes_only_its_logins()
     {
         var accounts = Start(App);
-        var (old, current) = (await LogIn(accounts, Open, "app", "old"), await LogIn(accounts, Open, "app", "new"));
+        var old = await LogIn(accounts, Open, "app", "old");
+        var current = await LogIn(accounts, Open, "app", "new");
         accounts.OnCatalogue(new([App with { Passwords = [App.Passwords[1]] }], []));
         Assert.True(old.Login!.Revoked.IsCancellationRequested);
         Assert.Equal(Rights.None, old.Login.Rights);
@@ -101,7 +102,8 @@ public sealed class AuthenticatorSpec() : ActorSpec(TestClock.Configuration)
         using var key = ECDsa.Create();
         using var certificate = new CertificateRequest("O=app, CN=shop", key, HashAlgorithmName.SHA256)
             .CreateSelfSigned(DateTimeOffset.UnixEpoch, DateTimeOffset.UnixEpoch.AddYears(1));
-        var (named, caller) = (App with { CertificateNames = ["shop"] }, Open with { Certificate = certificate });
+        var named = App with { CertificateNames = ["shop"] };
+        var caller = Open with { Certificate = certificate };
         var accounts = Start(named);
         Assert.Equal("app", (await accounts.LogIn(caller)).Login!.Account);
         accounts.OnCatalogue(new([named with { IsEnabled = false }], []));

@@ -89,7 +89,9 @@ public sealed class InterruptedExchangeSpec() : ActorSpec(TestNodes.ConfigOf(Tes
         var host = new RecordingReplicaHost { Pace = new(clock) };
         clock.Load(host.Pace);
         var settings = NodeSettings.Read(Sys.Settings.Config).AntiEntropy;
-        var (exchanges, peer, waited) = (new ReplicaExchanges(host, settings), new NodeId(1, 1), TimeSpan.Zero);
+        var exchanges = new ReplicaExchanges(host, settings);
+        var peer = new NodeId(1, 1);
+        var waited = TimeSpan.Zero;
         BucketKey[] keys = [.. Enumerable.Range(0, 2048).Select(i => new BucketKey(BucketName.Default, Key.Of($"{i}")))];
         var open = new ExchangeMessage.Open(host.Replica.ConfirmedFence, 1, 0, host.Replica.SeenClaim) { Step = 1 };
         exchanges.OnStep(new(peer, Partition, 1, open));

@@ -40,7 +40,8 @@ public sealed class CoordinatorSpec : ActorSpec
     public CoordinatorSpec() : base(TestNodes.ConfigOf(TestNodes.Alone))
     {
         _settings = NodeSettings.Read(Sys.Settings.Config);
-        var (ring, current) = (StaticRing.Of(_settings), new CurrentRing());
+        var ring = StaticRing.Of(_settings);
+        var current = new CurrentRing();
         current.Publish(ring);
         _context = new RequestContext(
             current, TestActor, new Peers("kv", _settings.Id), TestActor, new CurrentReachability(), _settings.Timeouts,
@@ -61,7 +62,8 @@ public sealed class CoordinatorSpec : ActorSpec
     public async Task A_failed_request_ends_alone_and_frees_its_slot_once()
     {
         var coordinator = Start(_context);
-        var (failing, other) = (Begin(coordinator), Begin(coordinator));
+        var failing = Begin(coordinator);
+        var other = Begin(coordinator);
 
         failing.Tell(new ReplicaProtocol.ReplicaRead(_settings.Id, null!));
         failing.Tell(NotFound);
@@ -87,7 +89,8 @@ public sealed class CoordinatorSpec : ActorSpec
     public async Task An_aggregate_that_is_stopped_frees_the_slots_of_its_requests_and_is_replaced()
     {
         var coordinator = Start(_context);
-        var (first, second) = (Begin(coordinator), Begin(coordinator));
+        var first = Begin(coordinator);
+        var second = Begin(coordinator);
 
         Sys.Stop(first.Host);
         Sys.Stop(second.Host);
@@ -182,7 +185,8 @@ public sealed class CoordinatorSpec : ActorSpec
     [InlineData(true)]
     public void A_refusal_of_a_relayed_write_is_unknown_if_the_write_has_been_proposed(bool isProposed)
     {
-        var (other, client) = (RingMember.Of(new NodeId(9, 9), "127.0.0.1:1"), CreateTestProbe());
+        var other = RingMember.Of(new NodeId(9, 9), "127.0.0.1:1");
+        var client = CreateTestProbe();
         _context.Peers.OnLinkOpened(_context.Peers.AddressOf(other), TestActor);
         var calls = new ClientCalls(_context, extension: null, () => TimeSpan.Zero);
         var request = DoOf(bucket => new BucketKey(bucket, Key.Of("k"))) with { Command = new StrongOperation.Put(new byte[1]) };

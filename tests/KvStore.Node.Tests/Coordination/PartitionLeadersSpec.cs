@@ -34,7 +34,8 @@ public sealed class PartitionLeadersSpec : ActorSpec
     public PartitionLeadersSpec() : base(TestNodes.ConfigOf(TestNodes.Alone))
     {
         var settings = NodeSettings.Read(Sys.Settings.Config);
-        var (ring, current) = (StaticRing.Of(settings), new CurrentRing());
+        var ring = StaticRing.Of(settings);
+        var current = new CurrentRing();
         current.Publish(ring);
         _context = new RequestContext(
             current, TestActor, new Peers("kv", settings.Id), TestActor, new CurrentReachability(), settings.Timeouts,
@@ -75,7 +76,8 @@ public sealed class PartitionLeadersSpec : ActorSpec
 
     private bool Increment(int partition)
     {
-        var (ring, key) = (_context.Ring, new BucketKey(BucketName.Default, Key.Of("k")));
+        var ring = _context.Ring;
+        var key = new BucketKey(BucketName.Default, Key.Of("k"));
         var list = ring.PreferenceList(new PartitionId(partition), ring.Replicas);
         var command = new ClientProtocol.RunCommand(
             new RequestId(1, ++_requests), key, InvocationCodec.Encode(new Invocation("INCR", [key.Key.Memory])),

@@ -36,7 +36,9 @@ public sealed class QuorumWriteBatchSpec : ActorSpec
 
     public QuorumWriteBatchSpec() : base(TestNodes.ConfigOf(TestNodes.Alone))
     {
-        var (settings, current, peers) = (NodeSettings.Read(Sys.Settings.Config), new CurrentRing(), new Peers("kv", A));
+        var settings = NodeSettings.Read(Sys.Settings.Config);
+        var current = new CurrentRing();
+        var peers = new Peers("kv", A);
         RingMember[] members = [RingMember.Of(A, "a:1"), RingMember.Of(B, "b:1"), RingMember.Of(C, "c:1")];
         var first = RingPlanner.Create(new ClusterId(1, 1), members, 64, 3, BucketCatalogue.New(3));
         current.Publish(first);
@@ -64,7 +66,8 @@ public sealed class QuorumWriteBatchSpec : ActorSpec
     {
         var replicas = Start(Hour);
         Reply(replicas, new(0, Minted()), new(1, Minted()), new(2, Minted()));
-        var (toB, toC) = (AwaitStores(3), AwaitStores(3));
+        var toB = AwaitStores(3);
+        var toC = AwaitStores(3);
 
         Reply(toB, new(0, new ReplicaProtocol.ReplicaRefused(B, Refusal.StaleTerm, default)), new(2, Stored(B)));
         Reply(toC, new BatchProtocol.EntryReply(2, Stored(C)));
@@ -78,7 +81,8 @@ public sealed class QuorumWriteBatchSpec : ActorSpec
     {
         var replicas = Start(Hour);
         Reply(replicas, new(1, Minted()), new(2, Minted()));
-        var (toB, toC) = (AwaitStores(2), AwaitStores(2));
+        var toB = AwaitStores(2);
+        var toC = AwaitStores(2);
 
         Reply(toB, new BatchProtocol.EntryReply(0, Stored(B)));
         toB.Tell(new ReplicaProtocol.ReplicaRefused(B, Refusal.Unreachable, default));

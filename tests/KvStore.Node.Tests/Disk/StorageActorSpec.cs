@@ -114,7 +114,8 @@ public sealed class StorageActorSpec : ActorSpec
     [InlineData(false)]
     public void A_pass_costs_one_message_and_no_insertion_and_completes_even_without_its_shard(bool isShardAlive)
     {
-        var (relay, writer) = (CreateTestProbe(), new HostedAddress(TestActor, Partition));
+        var relay = CreateTestProbe();
+        var writer = new HostedAddress(TestActor, Partition);
         var outbox = new StorageOutbox(relay.Ref, _disk);
         for (var i = 0; i < 100; i++)
         {
@@ -137,7 +138,8 @@ public sealed class StorageActorSpec : ActorSpec
     [Fact]
     public void A_member_of_a_group_waits_behind_its_own_scan_and_delays_no_other()
     {
-        var (outbox, other) = (new StorageOutbox(_storage), CreateTestProbe());
+        var outbox = new StorageOutbox(_storage);
+        var other = CreateTestProbe();
         outbox.Commit(new(TestActor, 1, _generation, Tag: 1), KeyOf("apple"), SetOf(1), []);
         outbox.Add(new StorageProtocol.Scan(TestActor, WriterId: 1, Tag: -1, Partition, Tenure));
         outbox.Commit(new(TestActor, 1, _generation, Tag: 2), KeyOf("pear"), SetOf(9), [new(KeyOf("apple"), Value: null)]);

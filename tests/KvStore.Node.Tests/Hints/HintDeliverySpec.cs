@@ -34,7 +34,8 @@ public sealed class HintDeliverySpec : ActorSpec
     public HintDeliverySpec() : base(TestNodes.ConfigOf(TestNodes.Alone).WithFallback(TestClock.Configuration))
     {
         var settings = NodeSettings.Read(Sys.Settings.Config);
-        (_replicas, _target) = (CreateTestProbe(), CreateTestProbe());
+        _replicas = CreateTestProbe();
+        _target = CreateTestProbe();
         var peers = new Peers("kv", settings.Id);
         var member = RingMember.Of(Target, "127.0.0.1:4054");
         peers.OnLinkOpened(peers.AddressOf(member), _target.Ref);

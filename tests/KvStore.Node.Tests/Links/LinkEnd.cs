@@ -17,8 +17,10 @@ internal sealed class LinkEnd
 
     public LinkEnd(ulong number, LinkOptions? options = null)
     {
-        var (self, other) = (IdentityOf(number), IdentityOf(3 - number));
-        (Id, Peer) = (self.Node, new PeerAddress(other.Node, Address.AllSystems));
+        var self = IdentityOf(number);
+        var other = IdentityOf(3 - number);
+        Id = self.Node;
+        Peer = new PeerAddress(other.Node, Address.AllSystems);
         Link = new PeerLink<LinkRequest>(self, other.Node, options ?? new LinkOptions());
         Link.OnWelcome(other, ClusterVersion.Highest, Now, []);
         Dispatcher = new LinkDispatcher { Replicas = Local, Coordinator = Local };

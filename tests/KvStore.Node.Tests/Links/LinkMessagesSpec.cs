@@ -91,7 +91,8 @@ public sealed class LinkMessagesSpec
     [InlineData(100, 4)]
     public void Both_ends_count_entries_toward_their_limit(int near, int far)
     {
-        (_near, _far) = (new(1, new LinkOptions { MaxAsks = near }), new(2, new LinkOptions { MaxAsks = far }));
+        _near = new(1, new LinkOptions { MaxAsks = near });
+        _far = new(2, new LinkOptions { MaxAsks = far });
         var replyTo = Deliver(Stores(5)).Sender;
         _near.Ask(Stores(2));
         _near.SendTo(_far);

@@ -95,7 +95,8 @@ public sealed class LinkRouterSpec : IDisposable
     {
         await using var one = new LinkedNode(1);
         await using var other = new LinkedNode(2, DotNetty);
-        var (lost, undelivered) = (other.Events<DisassociatedEvent>(), other.Events<SuppressedDeadLetter>());
+        var lost = other.Events<DisassociatedEvent>();
+        var undelivered = other.Events<SuppressedDeadLetter>();
         one.LinkTo(other);
         using var timeout = new CancellationTokenSource(LinkedNode.Timeout);
         for (var hellos = 0; hellos < 3 * LinkedNode.Options.GreetingsToHangUp;)

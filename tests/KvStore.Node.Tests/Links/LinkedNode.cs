@@ -35,7 +35,8 @@ internal sealed class LinkedNode : IAsyncDisposable
     public LinkedNode(ulong number, string settings = "", int port = 0, uint start = 1)
     {
         if (port == 0) port = FreePorts.Next();
-        (_id, _start) = (new NodeId(1, number), start);
+        _id = new NodeId(1, number);
+        _start = start;
         System = TestNodes.NewSystem("kv", ConfigurationFactory.ParseString(settings).WithFallback(
             ConfigurationFactory.ParseString($$"""
             akka {

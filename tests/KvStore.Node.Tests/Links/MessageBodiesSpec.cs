@@ -11,7 +11,8 @@ public sealed class MessageBodiesSpec
     {
         for (var seed = 1; seed <= 20; seed++)
         {
-            var (random, bodies) = (new Random(seed), new MessageBodies());
+            var random = new Random(seed);
+            var bodies = new MessageBodies();
             List<(ReadOnlyMemory<byte> Body, byte[] Expected)> queued = [], held = [];
             for (var step = 0UL; step < 2_000; step++)
             {
@@ -36,7 +37,8 @@ public sealed class MessageBodiesSpec
     [Fact]
     public void The_buffer_is_reused_once_its_messages_were_copied()
     {
-        var (bodies, message) = (new MessageBodies(), new ClientProtocol.Busy(new RequestId(1, 1)));
+        var bodies = new MessageBodies();
+        var message = new ClientProtocol.Busy(new RequestId(1, 1));
         var first = bodies.Encode(message);
         bodies.OnDrained();
 

@@ -63,7 +63,9 @@ public sealed class ParallelCodingSpec
     [Fact]
     public void A_link_passes_the_replies_of_leaders_to_their_coordinator_in_one_message()
     {
-        var (outbox, coordinator, client) = (new MessageBatcher(), new LinkEnd.Mailbox(), new LinkEnd.Mailbox());
+        var outbox = new MessageBatcher();
+        var coordinator = new LinkEnd.Mailbox();
+        var client = new LinkEnd.Mailbox();
         var put = new ClientProtocol.Put(default, Name, new byte[1], TimeSpan.MaxValue);
         var envelope = new RequestEnvelope(put, RequestOrigin.Client, client);
         var call = new RoutedClientCall(envelope, coordinator, default, TimeSpan.Zero, TimeSpan.MaxValue);

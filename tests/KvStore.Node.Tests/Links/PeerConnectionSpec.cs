@@ -8,7 +8,8 @@ public sealed class PeerConnectionSpec
     [Fact]
     public void The_end_of_one_connection_leaves_the_other_connections_of_its_link_up()
     {
-        var (connected, called) = (new MuteConnection(), new MuteConnection());
+        var connected = new MuteConnection();
+        var called = new MuteConnection();
         var routes = new RouteSelector<ILinkRoute>(new MuteConnection());
         routes.OnConnected(connected);
         routes.OnAccepted(called);

@@ -21,7 +21,8 @@ public sealed class StampRoutesSpec
     {
         await using var one = new LinkedNode(1) { IsPatient = true };
         await using var other = new LinkedNode(2, transport) { IsPatient = true };
-        var (asking, answering) = (DiskOf(one).Data.Marks, DiskOf(other).Data.Marks);
+        var asking = DiskOf(one).Data.Marks;
+        var answering = DiskOf(other).Data.Marks;
         one.LinkTo(other);
         other.LinkTo(one);
         await one.Reaches(other).WaitAsync(LinkedNode.Timeout);
@@ -38,7 +39,8 @@ public sealed class StampRoutesSpec
     public async Task The_ring_log_adopts_and_sends_the_stamp_without_a_link()
     {
         await using var node = new LinkedNode(1);
-        var (stranger, address) = (new NodeId(2, 2), new LinkEnd.Mailbox());
+        var stranger = new NodeId(2, 2);
+        var address = new LinkEnd.Mailbox();
         var sender = new RingLogSender(new NodeId(1, 1), ActorRefs.Nobody, node.System.DeadLetters, routes: null!, DiskOf(node));
         sender.OnReceived(stranger, Future, address);
         sender.Send(stranger, new RingLogMessage.OtherCluster(new ClusterId(1, 1)), current: null);

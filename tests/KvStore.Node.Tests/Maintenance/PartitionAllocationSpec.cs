@@ -19,7 +19,7 @@ public sealed class PartitionAllocationSpec : ActorSpec
         _allocation = new PartitionAllocation(
             p => p.Value < 8 ? [Nodes[3], Nodes[p.Value % 3], Nodes[(p.Value + 1) % 3]] : [],
             n => !_unreachable.Contains(n),
-            r => Array.IndexOf(_regions, r) is var i and >= 0 ? Nodes[i] : null);
+            r => _regions.Contains(r) ? Nodes[Array.IndexOf(_regions, r)] : null);
     }
 
     [Fact]

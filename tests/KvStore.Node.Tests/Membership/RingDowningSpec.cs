@@ -58,7 +58,8 @@ public sealed class RingDowningSpec : ActorSpec
     public async Task A_restarted_node_replaces_its_old_member_without_being_downed()
     {
         var cluster = await Form();
-        var (address, before) = (Cluster.Get(_other).SelfAddress, Cluster.Get(_other).SelfUniqueAddress);
+        var address = Cluster.Get(_other).SelfAddress;
+        var before = Cluster.Get(_other).SelfUniqueAddress;
         await _other.Terminate();
         cluster.Subscribe(
             TestActor, ClusterEvent.InitialStateAsEvents, typeof(ClusterEvent.MemberRemoved), typeof(ClusterEvent.MemberUp));

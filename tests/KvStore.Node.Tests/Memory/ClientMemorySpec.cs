@@ -37,7 +37,9 @@ public sealed class ClientMemorySpec : ActorSpec
     [Fact]
     public async Task A_request_without_a_reply_is_released_once_although_reading_has_paused()
     {
-        var (replyTo, room, clock) = (Charge(Limit), _requests.WaitForRoom(0).AsTask(), (TestClock)Sys.Scheduler);
+        var replyTo = Charge(Limit);
+        var room = _requests.WaitForRoom(0).AsTask();
+        var clock = (TestClock)Sys.Scheduler;
         clock.Advance(TimeSpan.FromSeconds(30));
         Assert.Equal(RequestMemory.CopiesOfWrite * Limit, Held);
         clock.Advance(TimeSpan.FromMinutes(2));

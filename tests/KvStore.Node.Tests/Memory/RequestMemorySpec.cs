@@ -20,7 +20,8 @@ public sealed class RequestMemorySpec
         using RequestMemory.Share overdrawn = Overdrawn(), first = _memory.Open(), second = _memory.Open();
         using var third = _memory.Open();
         first.Change(6 * MiB);
-        var (large, smaller) = (Take(second, 2 * MiB), Take(third, MiB));
+        var large = Take(second, 2 * MiB);
+        var smaller = Take(third, MiB);
         first.Change(-MiB);
         Assert.Equal((false, false), (large.IsCompleted, smaller.IsCompleted));
 
@@ -58,7 +59,8 @@ public sealed class RequestMemorySpec
     {
         using RequestMemory.Share running = Overdrawn(), older = _memory.Open(), younger = _memory.Open();
         Assert.True(Take(older, 0, 2 * MiB).IsCompleted && Take(younger, 0, 2 * MiB).IsCompleted);
-        var (second, first) = (Take(younger, 0, Limit), Take(older, 0, Limit));
+        var second = Take(younger, 0, Limit);
+        var first = Take(older, 0, Limit);
         running.Dispose();
         Assert.Equal((true, false), (first.IsCompleted, second.IsCompleted));
 

@@ -17,7 +17,8 @@ public sealed class EarlyRequestsSpec() : ActorSpec(TestNodes.ConfigOf(TestNodes
     public async Task A_request_waits_for_its_ring_also_when_another_comes_first()
     {
         var node = await TestNodes.Start(Sys);
-        var (replicas, epoch) = (await Sys.ActorSelection("/user/kv/replicas").ResolveOne(Soon), node.Ring.Epoch.Next().Next());
+        var replicas = await Sys.ActorSelection("/user/kv/replicas").ResolveOne(Soon);
+        var epoch = node.Ring.Epoch.Next().Next();
         replicas.Tell(
             new ReplicaProtocol.ReadReplica(epoch, Partition, new BucketKey(BucketName.Default, Key.Of("fruit")), Soon),
             TestActor);

@@ -146,7 +146,8 @@ public sealed class ReplicaShardSpec() : ActorSpec(TestNodes.ConfigOf(TestNodes.
     public async Task A_failure_restarts_only_its_replica(bool isOnWorker)
     {
         _node = await TestNodes.Start(Sys);
-        var (failing, other) = (Write(Mint(0)).Dot, Write(Mint(2)).Dot);
+        var failing = Write(Mint(0)).Dot;
+        var other = Write(Mint(2)).Dot;
         Send(new RunBatches([Run(0, () => throw new IOException("injected"), isOnWorker), Run(2, () => null)]));
         Assert.Equal([1, 1], Next().Select(reply => reply.Index));
         var after = Write(Mint(0));

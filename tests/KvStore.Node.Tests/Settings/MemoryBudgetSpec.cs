@@ -26,7 +26,8 @@ public sealed class MemoryBudgetSpec
     public void The_shares_fit_into_the_budget(long mebibytes)
     {
         var settings = Read($"kv-store.limits.memory-bytes = {mebibytes} MiB");
-        var (storage, heap) = (settings.Storage, settings.Memory.HeapBytes(settings.Storage));
+        var storage = settings.Storage;
+        var heap = settings.Memory.HeapBytes(settings.Storage);
         Assert.InRange(heap + storage.CacheBytes + ((storage.Memtables + 1) * storage.MemtableBytes), 0, (mebibytes - 150) * MiB);
         Assert.InRange(settings.Memory.RequestBytes, 2 * LimitSettings.LargestString, heap / 6);
         Assert.InRange(settings.Memory.RetryBytes, 16 * MiB, heap / 6);

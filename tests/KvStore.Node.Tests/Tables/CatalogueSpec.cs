@@ -17,7 +17,11 @@ public sealed class CatalogueSpec
     private readonly TableRequests _first;
     private readonly TableRequests _second;
 
-    public CatalogueSpec() => (_first, _second) = (_cluster.Open(), _cluster.Open());
+    public CatalogueSpec()
+    {
+        _first = _cluster.Open();
+        _second = _cluster.Open();
+    }
 
     [Fact]
     public async Task A_name_is_free_only_when_no_partition_accepts_a_write_to_the_deleted_table()
@@ -141,7 +145,8 @@ public sealed class CatalogueSpec
     {
         var table = await _first.Create();
         await _first.Put(Key("a") + $",'pad':{{'S':'{new string('x', 5000)}'}}");
-        var (partition, add) = (MemoryTables.PartitionOf(table.Id, "a"), Add(table));
+        var partition = MemoryTables.PartitionOf(table.Id, "a");
+        var add = Add(table);
         var identity = new CallIdentity(new RequestId(9, 1), Settled: 0);
         var first = _cluster.Run(partition, add, identity).EncodedReply();
         await _first.Drop();
@@ -172,7 +177,8 @@ public sealed class CatalogueSpec
     public async Task A_late_first_attempt_does_not_run_after_its_repeat_was_refused()
     {
         var table = await _first.Create();
-        var (partition, add) = (MemoryTables.PartitionOf(table.Id, "a"), Add(table));
+        var partition = MemoryTables.PartitionOf(table.Id, "a");
+        var add = Add(table);
         var identity = new CallIdentity(new RequestId(9, 1), Settled: 0);
         var refusal = _cluster.Run(partition, add, identity with { IsRepeat = true }).EncodedReply();
         Assert.Equal(CallOutcome.NotEnrolled, new CallReply(refusal).Outcome);

@@ -35,18 +35,27 @@ internal sealed class MemoryPartition : IRowReader
     public MemoryPartition Copy()
     {
         var copy = new MemoryPartition { Agenda = Agenda };
-        foreach (var (key, value) in _values) (_, copy._values[key]) = (copy._keys.Add(key), value);
+        foreach (var (key, value) in _values)
+        {
+            _ = copy._keys.Add(key);
+            copy._values[key] = value;
+        }
         return copy;
     }
 
     public void Apply(BatchContext batch)
     {
         if (batch.Rows.IsEmpty && batch.Agenda == Agenda) return;
-        (Agenda, Batches) = (batch.Agenda, Batches + 1);
+        Agenda = batch.Agenda;
+        Batches++;
         foreach (var write in batch.Rows.ToWrites())
         {
             Assert.InRange(write.Key.Length, 1, EngineKeyBytes - 16);
-            if (write.Kind == RowWriteKind.Put) (_, _values[write.Key]) = (_keys.Add(write.Key), write.Value.ToArray());
+            if (write.Kind == RowWriteKind.Put)
+            {
+                _ = _keys.Add(write.Key);
+                _values[write.Key] = write.Value.ToArray();
+            }
             else if (write.Kind == RowWriteKind.Delete) Remove(write.Key);
             else
             {

@@ -93,7 +93,8 @@ public sealed class TableIndexSpec : IAsyncLifetime
     [Fact]
     public async Task A_node_with_an_older_definition_does_not_write_past_a_new_index()
     {
-        var (first, second) = (_cluster.Open(), _cluster.Open());
+        var first = _cluster.Open();
+        var second = _cluster.Open();
         foreach (var node in (TableRequests[])[first, second]) await node.Get(Key(_key));
         await BeginBackfill(items: 20);
         await first.Put(Key(_key, -1) + ",'x':{'S':'behind'}");
@@ -130,7 +131,8 @@ public sealed class TableIndexSpec : IAsyncLifetime
     [Trait("Run", "Release")]
     public async Task A_full_outbox_throttles_writes_until_it_is_delivered()
     {
-        var (padding, puts) = (new string('x', 400_000), 0);
+        var padding = new string('x', 400_000);
+        var puts = 0;
         for (; puts * padding.Length < Outbox.MaxBytes; puts++)
             await Put(0, $"'g':{{'S':'x'}},'l':{{'S':'l'}},'n':{{'N':'{puts}'}},'pad':{{'S':'{padding}'}}");
         await CatalogueSpec.AssertFails(ErrorType.Throttling, () => Put(1, "'n':{'N':'1'}"));

@@ -42,7 +42,8 @@ public sealed class TableModelSpec
 
         public async Task Run()
         {
-            (_nodes, _cluster.BeforeRepeat) = ([_cluster.Open(), _cluster.Open()], () => { });
+            _nodes = [_cluster.Open(), _cluster.Open()];
+            _cluster.BeforeRepeat = () => { };
             await Any.Create(Local, Global);
             for (var step = 0; step < 500; step++)
             {
@@ -78,7 +79,8 @@ public sealed class TableModelSpec
 
         private async Task Write()
         {
-            var (key, (name, value)) = (DrawKey(), DrawAttribute());
+            var key = DrawKey();
+            var (name, value) = DrawAttribute();
             switch (_random.Next(6))
             {
                 case 0:
@@ -105,7 +107,9 @@ public sealed class TableModelSpec
 
         private async Task Read()
         {
-            var (key, partition, limit) = (DrawKey(), $"p{_random.Next(5)}", 1 + _random.Next(20));
+            var key = DrawKey();
+            var partition = $"p{_random.Next(5)}";
+            var limit = 1 + _random.Next(20);
             Assert.Equal(ItemAt(key)?.Attributes, (await Any.Get(key))?.Attributes);
             var collection = Items.Where(item => Text(item, "pk") == partition).OrderBy(item => NumberOf(item, "sk")).ToList();
             var isDescending = _random.Next(2) == 0;
@@ -138,7 +142,8 @@ public sealed class TableModelSpec
 
         private async Task ChangeSchema()
         {
-            var (table, index) = ((await Any.Find())!, _random.Next(2) == 0 ? Global : Late);
+            var table = (await Any.Find())!;
+            var index = _random.Next(2) == 0 ? Global : Late;
             if (_random.Next(3) == 0) await Any.SetTimeToLive(table.TimeToLiveAttribute is null ? "t" : null);
             else await (table.FindIndex(index.Name) is null ? Any.AddIndex(index) : Any.DropIndex(index));
         }
@@ -165,7 +170,8 @@ public sealed class TableModelSpec
             var began = _cluster.Seconds;
             _cluster.Settle(seconds: 130);
             await ForgetExpired();
-            var (table, items) = ((await Any.Find())!, Items);
+            var table = (await Any.Find())!;
+            var items = Items;
             var counts = await Any.Service.CountItems(table);
             Assert.Equal(Sorted(items), Sorted(await Any.Scan()));
             Assert.Equal((items.Count, items.Sum(item => item.Size)), counts.Table);

@@ -17,7 +17,8 @@ public sealed class TableRestoreSpec
     [Fact]
     public async Task A_restore_has_every_item_and_builds_the_indexes_that_were_incomplete()
     {
-        var (table, deleted) = (_source.Open(), _source.Open("deleted"));
+        var table = _source.Open();
+        var deleted = _source.Open("deleted");
         await deleted.Create();
         await deleted.Put(Key("a"));
         await table.Create(Local, Global);
@@ -29,7 +30,8 @@ public sealed class TableRestoreSpec
 
         Assert.Equal(Enumerable.Repeat(RestoreOutcome.Restored, 21), await Restore(ItemBatchMode.Keep));
         _target.Settle();
-        var (restored, items) = (_target.Open(), await table.Scan());
+        var restored = _target.Open();
+        var items = await table.Scan();
         Assert.Equal([Things], (await restored.Service.ListTables(null, 9)).Names);
         Assert.Equal([Local.Name, Late.Name], (await restored.Find())!.Indexes.Select(index => index.Name));
         Assert.Equal(Sorted(items), Sorted(await restored.Scan()));
@@ -40,7 +42,8 @@ public sealed class TableRestoreSpec
     [Fact]
     public async Task Existing_items_are_kept_or_replaced_and_a_check_changes_nothing()
     {
-        var (table, restored) = (_source.Open(), _target.Open());
+        var table = _source.Open();
+        var restored = _target.Open();
         await table.Create();
         await table.Put(Key("a") + ",'v':{'S':'saved'}");
         Assert.Empty(await Restore(ItemBatchMode.Check));

@@ -22,7 +22,8 @@ public sealed class TableRewindSpec
     [InlineData(4)]
     public async Task Indexes_and_streams_agree_with_the_surviving_items_whatever_each_partition_has_lost(int seed)
     {
-        var (random, moments) = (new Random(seed), new List<MemoryPartition[]> { _cluster.Copy() });
+        var random = new Random(seed);
+        var moments = new List<MemoryPartition[]> { _cluster.Copy() };
         await Table.Create(StreamView.KeysOnly, Global);
         for (var step = 0; step < 6; step++)
         {
@@ -83,7 +84,8 @@ public sealed class TableRewindSpec
     public async Task A_lock_whose_decision_is_lost_is_released_and_reported()
     {
         var id = (await Table.Create()).Id;
-        var (names, prepared) = (MemoryTables.KeysApart(id, 2), _cluster.Copy());
+        var names = MemoryTables.KeysApart(id, 2);
+        var prepared = _cluster.Copy();
         _cluster.Before<DecideTransaction>(() => Task.FromResult(prepared = _cluster.Copy()));
         await Table.Transact(null, Table.Add(Key(names[0]), 1), Table.Add(Key(names[1]), -1));
 

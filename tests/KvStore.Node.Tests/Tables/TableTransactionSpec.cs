@@ -25,7 +25,8 @@ public sealed class TableTransactionSpec : IAsyncLifetime
 
     public async Task InitializeAsync()
     {
-        (_first, _second) = (_cluster.Open(), _cluster.Open());
+        _first = _cluster.Open();
+        _second = _cluster.Open();
         await _first.Create();
         await _first.Transact(null, _first.Add(X, 10), _first.Add(Y, 10));
     }

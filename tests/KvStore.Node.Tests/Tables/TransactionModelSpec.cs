@@ -65,7 +65,8 @@ public sealed class TransactionModelSpec
             foreach (var (number, (_, from, to, amount)) in _transfers.Index())
             {
                 await Send(number);
-                (expected[from], expected[to]) = (expected[from] - amount, expected[to] + amount);
+                expected[from] -= amount;
+                expected[to] += amount;
             }
             Assert.Equal(expected, await _table.Numbers(Accounts));
 
@@ -113,7 +114,8 @@ public sealed class TransactionModelSpec
                     _reads++;
                     return;
                 }
-                var (from, distance) = (_random.Next(Accounts.Length), _random.Next(1, Accounts.Length));
+                var from = _random.Next(Accounts.Length);
+                var distance = _random.Next(1, Accounts.Length);
                 if (_transfers.Count == 0 || _random.Next(3) > 0)
                     _transfers.Add(($"t{_transfers.Count}", from, (from + distance) % Accounts.Length, _random.Next(1, 1000)));
                 await Send(Math.Max(0, _transfers.Count - 1 - _random.Next(2)));

@@ -59,7 +59,8 @@ public sealed class JournalOutageSpec : ApplicationScript
     public void A_late_attempt_to_delete_all_snapshots_spares_newer_ones() => Run(async app =>
     {
         var journal = await JournalStore.Of(app.System, KvPersistence.JournalId).Open();
-        var (id, all) = (Key.Of("a"), new SnapshotCriteria(0, long.MaxValue, 0, DateTime.MaxValue.Ticks));
+        var id = Key.Of("a");
+        var all = new SnapshotCriteria(0, long.MaxValue, 0, DateTime.MaxValue.Ticks);
         await Save(number: 1, time: 9);
         await Save(number: 2, time: 5);
         await Save(number: 3, time: 6, parts: 2);

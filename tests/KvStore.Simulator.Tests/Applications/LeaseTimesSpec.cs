@@ -11,7 +11,9 @@ public sealed class LeaseTimesSpec : ApplicationScript
     [Fact]
     public void A_lease_and_a_lock_stay_with_their_holder_beyond_their_duration_while_a_node_is_down() => Run(async app =>
     {
-        var (lease, held, rival) = (app.Lease("job"), await app.Client.AcquireLockAsync("door"), NewApplication());
+        var lease = app.Lease("job");
+        var held = await app.Client.AcquireLockAsync("door");
+        var rival = NewApplication();
         Assert.True(await lease.Acquire());
         Cluster.Crash(FirstPrimaryOf(BucketName.Create("leases"), "job"), CrashKind.Silent);
 
@@ -28,9 +30,12 @@ public sealed class LeaseTimesSpec : ApplicationScript
     [Fact]
     public void The_lease_of_a_paused_holder_is_taken_after_its_timeout_whatever_the_wall_clocks_say() => Run(async app =>
     {
-        var (anna, lost, rival) = (app.Lease("job"), new TaskCompletionSource<Exception>(), NewApplication());
+        var anna = app.Lease("job");
+        var lost = new TaskCompletionSource<Exception>();
+        var rival = NewApplication();
         Assert.True(await anna.Acquire(lost.SetResult));
-        var (token, ben) = (anna.FencingToken, rival.Lease("job"));
+        var token = anna.FencingToken;
+        var ben = rival.Lease("job");
         app.Machine.Pause();
         Assert.False(await ben.Acquire());
         rival.Machine.ClockOffset = TimeSpan.FromHours(1);
@@ -48,7 +53,8 @@ public sealed class LeaseTimesSpec : ApplicationScript
     [Fact]
     public void In_an_outage_the_holder_is_told_and_a_rival_gets_an_error_instead_of_an_answer() => Run(async app =>
     {
-        var (anna, lost) = (app.Lease("job"), new TaskCompletionSource<Exception>());
+        var anna = app.Lease("job");
+        var lost = new TaskCompletionSource<Exception>();
         Assert.True(await anna.Acquire(lost.SetResult));
         var ben = NewApplication().Lease("job");
         Assert.False(await ben.Acquire());

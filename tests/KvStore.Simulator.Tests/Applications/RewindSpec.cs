@@ -38,7 +38,8 @@ public sealed class RewindSpec : ApplicationScript
         await Cluster.Stop(0);
         await World.Delay(3 * Second);
         var versions = await Write(app, new TableRequests(Cluster.Node(1)!.OpenTables(waitsForIndexes: true)), "last");
-        var (ring, lastOffset) = (Cluster.Ring(1)!, (await Tagged(app, after: null))[^1].Offset);
+        var ring = Cluster.Ring(1)!;
+        var lastOffset = (await Tagged(app, after: null))[^1].Offset;
         var lost = ring.Members.TakeLast(losses).Select(member => member.Id).ToHashSet();
         await World.Delay(3 * Second);
         for (var node = nodes - losses; node < nodes; node++) Cluster.Crash(node, CrashKind.Reset);
@@ -125,7 +126,8 @@ public sealed class RewindSpec : ApplicationScript
     private async Task ContinueWithout(HashSet<NodeId> lost)
     {
         await World.Delay(15 * Second);
-        var (owner, ring) = (Cluster.Node(0)!.RingOwner, Cluster.Ring(0)!);
+        var owner = Cluster.Node(0)!.RingOwner;
+        var ring = Cluster.Ring(0)!;
         Assert.Equal(SafetyLevel.AtRisk, Cluster.Node(0)!.Safety.Level);
         if (DisasterRecovery.IsNeeded(ring, lost))
         {

@@ -41,7 +41,8 @@ public sealed class MissedStepSpec : IDisposable
     [Fact]
     public void A_new_leader_that_missed_a_reservation_acknowledges_no_write_of_its_key() => Run(async (leader, next, last) =>
     {
-        var (transaction, client) = (BeginAt(last), await _cluster.Connect(next));
+        var transaction = BeginAt(last);
+        var client = await _cluster.Connect(next);
         _world.Network.CutOneWay(Nodes.Machine(leader), [Nodes.Machine(next)]);
         // A connection that breaks later could still deliver the reservation, once the cut has healed.
         _world.Network.BreakConnections(Nodes.Machine(leader), Nodes.Machine(next));
@@ -99,7 +100,8 @@ public sealed class MissedStepSpec : IDisposable
     public void Fallbacks_serve_no_transaction_however_long_its_majority_is_missing() => Run(
         async (leader, next, last) =>
         {
-            var (client, list) = (await _cluster.Connect(leader), $"{{{Counter}}}list");
+            var client = await _cluster.Connect(leader);
+            var list = $"{{{Counter}}}list";
             await client.Expect($"RPUSH {list} job", ":1");
             await Wait(1);
             Nodes.Crash(next, CrashKind.Reset);

@@ -14,9 +14,14 @@ public sealed class AnnouncementFailoverSpec
     [Fact]
     public void Blocked_clients_caches_and_subscribers_outlive_the_leader_of_their_keys() => Run(async (world, cluster) =>
     {
-        var (queue, strongQueue, cached) = (LedByFirst("default", "q"), LedByFirst("strong", "q"), LedByFirst("default", "c"));
-        var (writer, events, cache) = (await cluster.Connect(1), await cluster.Connect(2), await OpenCache(cluster));
-        var (worker, reader) = (await cluster.Connect(2), await cluster.Connect(2));
+        var queue = LedByFirst("default", "q");
+        var strongQueue = LedByFirst("strong", "q");
+        var cached = LedByFirst("default", "c");
+        var writer = await cluster.Connect(1);
+        var events = await cluster.Connect(2);
+        var cache = await OpenCache(cluster);
+        var worker = await cluster.Connect(2);
+        var reader = await cluster.Connect(2);
         var strongWorker = await cluster.Connect(2, RedisCluster.Strong);
         await writer.Expect("CONFIG SET notify-keyspace-events E$x", "+OK");
         await events.Ask("PSUBSCRIBE __keyevent@0__:*");
@@ -58,7 +63,9 @@ public sealed class AnnouncementFailoverSpec
     public void A_change_that_only_a_repair_brings_wakes_a_blocked_client_and_invalidates_a_cache() =>
         Run(async (world, cluster) =>
         {
-            var (writer, worker, cache) = (await cluster.Connect(0), await cluster.Connect(2), await OpenCache(cluster));
+            var writer = await cluster.Connect(0);
+            var worker = await cluster.Connect(2);
+            var cache = await OpenCache(cluster);
             worker.Send("BLPOP jobs 0");
             await cache.Expect("GET k", "_");
             await world.Delay(Second);
@@ -69,7 +76,12 @@ public sealed class AnnouncementFailoverSpec
             await writer.Expect("SET k 1", "+OK");
             // Only an invalidation after the network partition counts.
             cache.Send("PING");
-            while (await cache.Next() is var push and not "+PONG") Assert.Equal(InvalidateAll, push);
+            while (true)
+            {
+                var push = await cache.Next();
+                if (push == "+PONG") break;
+                Assert.Equal(InvalidateAll, push);
+            }
             cluster.Nodes.HealAll();
             Assert.Equal("*[$jobs $j]", await worker.Next());
             await worker.Expect("GET k", "$1");
@@ -102,7 +114,8 @@ public sealed class AnnouncementFailoverSpec
         var client = new Application(world, cluster.Nodes, world.AddMachine("application")).Client;
         foreach (var name in new[] { RedisCluster.Strong, RedisCluster.Default })
         {
-            var (bucket, redis) = (client.Bucket<string>(name), await cluster.Connect(1, name));
+            var bucket = client.Bucket<string>(name);
+            var redis = await cluster.Connect(1, name);
             await using var changes = bucket.WatchPrefixAsync("user:").GetAsyncEnumerator();
             Assert.Equal("LookAgain", await Next(changes));
             await bucket.SetAsync("other", "unwatched");

@@ -12,8 +12,10 @@ public sealed class ClusterPubSubSpec
     public void Confirmed_subscribers_are_counted_and_receive_pipelined_messages_in_order_after_the_writes_before_them() =>
         Run(async (world, cluster) =>
         {
-            var (publisher, byName) = (await cluster.Connect(0), await cluster.Connect(1));
-            var (byPattern, reader) = (await cluster.Connect(2), await cluster.Connect(1));
+            var publisher = await cluster.Connect(0);
+            var byName = await cluster.Connect(1);
+            var byPattern = await cluster.Connect(2);
+            var reader = await cluster.Connect(1);
             await byName.Ask("SUBSCRIBE news");
             await byPattern.Ask("PSUBSCRIBE n*");
             await publisher.Expect("PUBSUB NUMSUB news", "*[$news :1]");
@@ -49,7 +51,8 @@ public sealed class ClusterPubSubSpec
         var primaries = cluster.Nodes.Ring(0)!.PreferenceList(new BucketKey(BucketName.Create(bucket), Key.Of("k")), 3).Primaries;
         var leader = Enumerable.Range(0, 3).Single(node => cluster.Nodes.Id(node) == primaries[0]);
         var origin = (leader + 1) % 3;
-        var (publisher, subscriber) = (await cluster.Connect(origin, bucket), await cluster.Connect((leader + 2) % 3));
+        var publisher = await cluster.Connect(origin, bucket);
+        var subscriber = await cluster.Connect((leader + 2) % 3);
         await subscriber.Ask("SUBSCRIBE news");
         await publisher.Expect("DEL k", ":0");
         await world.Delay(3 * Second);
@@ -71,7 +74,8 @@ public sealed class ClusterPubSubSpec
     [InlineData(2000)]
     public void A_script_that_only_publishes_leaves_its_keys_as_they_are(int members) => Run(async (_, cluster) =>
     {
-        var (publisher, watcher) = (await cluster.Connect(0), await cluster.Connect(1));
+        var publisher = await cluster.Connect(0);
+        var watcher = await cluster.Connect(1);
         if (members > 0) await publisher.Expect($"SADD {{t}}k {string.Join(' ', Enumerable.Range(0, members))}", $":{members}");
         await watcher.Expect("WATCH {t}k", "+OK");
 
@@ -91,7 +95,8 @@ public sealed class ClusterPubSubSpec
         await (await cluster.Connect(1)).Ask("SSUBSCRIBE a");
         await (await cluster.Connect(0)).Expect("PUBSUB SHARDNUMSUB a", "*[$a :2]");
 
-        var (node, listener) = (cluster.Nodes.Node(0)!, cluster.Nodes.Listener(0)!);
+        var node = cluster.Nodes.Node(0)!;
+        var listener = cluster.Nodes.Listener(0)!;
         var asking = listener.Connect(new SlotDirectory(
             node.Settings.Id, BucketName.Default, () => node.Ring, _ => "127.0.0.1:1", _ => false, listener.Spaces.Gateway.Time));
         await asking.Expect("PUBSUB SHARDNUMSUB a", "*[$a :1]");
@@ -101,7 +106,9 @@ public sealed class ClusterPubSubSpec
     [Fact]
     public void Subscriptions_are_learned_after_a_freeze_a_network_partition_and_a_restart() => Run(async (world, cluster) =>
     {
-        var (subscriber, near, far) = (await cluster.Connect(0), await cluster.Connect(1), await cluster.Connect(2));
+        var subscriber = await cluster.Connect(0);
+        var near = await cluster.Connect(1);
+        var far = await cluster.Connect(2);
         await far.Ask("PUBLISH unused 0");
         await Recovered();
         cluster.Nodes.Machine(2).Pause();

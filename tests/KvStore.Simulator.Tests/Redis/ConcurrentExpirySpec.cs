@@ -49,7 +49,8 @@ public sealed class ConcurrentExpirySpec
     [Fact]
     public void An_expiry_change_undoes_no_write_and_a_counter_keeps_its_expiry() => Run(nodes: 4, async (world, cluster) =>
     {
-        var (left, right) = (await cluster.Connect(0), await cluster.Connect(2));
+        var left = await cluster.Connect(0);
+        var right = await cluster.Connect(2);
         await Send(left, one => one.Before);
         await world.Delay(Second);
         cluster.Nodes.Split([0, 1]);

@@ -38,7 +38,8 @@ public sealed partial class EvictionSpec : IDisposable
     [Fact]
     public void A_cache_keeps_the_keys_in_use_and_leaves_other_databases_alone() => Run("100k allkeys-lru", async () =>
     {
-        var (jobs, events) = (await _cluster.Connect(1, "db1"), await _cluster.Connect(2));
+        var jobs = await _cluster.Connect(1, "db1");
+        var events = await _cluster.Connect(2);
         await _client.Expect("CONFIG SET notify-keyspace-events Ee", "+OK");
         await events.Ask("SUBSCRIBE __keyevent@0__:evicted");
         await Write("job", 150, client: jobs);

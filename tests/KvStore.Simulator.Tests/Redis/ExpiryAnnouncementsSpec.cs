@@ -12,7 +12,8 @@ public sealed class ExpiryAnnouncementsSpec
     public void An_expiry_is_published_once_even_if_the_key_is_older_than_the_subscription(string bucket, string database) =>
         Run(async (world, cluster) =>
         {
-            var (client, events) = (await cluster.Connect(0, bucket), await cluster.Connect(0));
+            var client = await cluster.Connect(0, bucket);
+            var events = await cluster.Connect(0);
             await client.Expect("SET early v PX 4000", "+OK");
             await events.Expect("CONFIG SET notify-keyspace-events Ex", "+OK");
             await events.Ask("PSUBSCRIBE __key*");
@@ -32,7 +33,9 @@ public sealed class ExpiryAnnouncementsSpec
     [Fact]
     public void The_expiry_of_a_key_or_a_field_invalidates_a_tracked_key() => Run(async (world, cluster) =>
     {
-        var (reader, target, writer) = (await cluster.Connect(0), await cluster.Connect(0), await cluster.Connect(0));
+        var reader = await cluster.Connect(0);
+        var target = await cluster.Connect(0);
+        var writer = await cluster.Connect(0);
         var id = (await target.Ask("CLIENT ID")).Text;
         await target.Ask("SUBSCRIBE __redis__:invalidate");
         await writer.Expect("SET r 1 PX 2000", "+OK");

@@ -21,7 +21,8 @@ public sealed class KeyMoveSpec
         await cluster.Ask(bucket, "SET k v");
         var balances = await Task.WhenAll(Enumerable.Range(0, 6).Select(async worker =>
         {
-            var (connection, balance) = (await cluster.Connect(worker % 3, bucket), 0);
+            var connection = await cluster.Connect(worker % 3, bucket);
+            var balance = 0;
             await connection.Ask($"SELECT {worker % 2}");
             for (var i = 0; i < 5; i++)
             {

@@ -9,10 +9,12 @@ public sealed class LargeTrimSpec
     [Trait("Run", "Release")]
     public void A_trim_of_a_paged_stream_keeps_the_XACK_and_XDEL_of_the_other_side() => Run(nodes: 5, async (world, cluster) =>
     {
-        var (nodes, key) = (cluster.Nodes, CrossPartitionSession.KeyOf("k"));
+        var nodes = cluster.Nodes;
+        var key = CrossPartitionSession.KeyOf("k");
         var preferenceList = nodes.Ring(0)!.PreferenceList(key, 3);
         var byRole = Enumerable.Range(0, 5).ToLookup(node => preferenceList.IsPrimary(nodes.Node(node)!.Settings.Id));
-        var (worker, trimmer) = (await cluster.Connect(byRole[true].First()), await cluster.Connect(byRole[true].Last()));
+        var worker = await cluster.Connect(byRole[true].First());
+        var trimmer = await cluster.Connect(byRole[true].Last());
         await worker.Expect("EVAL for\ti=1,5000\tdo\tredis.call('XADD','k',i,'f','v')end 1 k", "_");
         await worker.Expect("XGROUP CREATE k g 4999", "+OK");
         await worker.Ask("XREADGROUP GROUP g c STREAMS k >");

@@ -18,7 +18,8 @@ public sealed class LedgerSpec
     [InlineData("second first", "reordered")]
     public void Only_elements_that_contradict_the_replies_are_a_violation(string elements, string? violation, int mayLose = 0)
     {
-        var (ledger, found) = (new Ledger("list"), elements.Split(' '));
+        var ledger = new Ledger("list");
+        var found = elements.Split(' ');
         ledger.Add("first", RequestResult.Done, this);
         ledger.Add("refused", RequestResult.NotDone, this);
         ledger.Add("unknown", RequestResult.Unknown, this);

@@ -45,7 +45,8 @@ public sealed class ListMoveSpec
     {
         var (from, to) = await CrashLeaderAfterOneCopy(cluster, ascends: false, next, awaitsPop: true);
         // As a repair can, copy the list without the end of its reservation.
-        var (ring, popped) = (cluster.Nodes.Ring(C)!, await CopyOn(cluster, B, from));
+        var ring = cluster.Nodes.Ring(C)!;
+        var popped = await CopyOn(cluster, B, from);
         await cluster.Nodes.Replicas(C).Ask<ReplicaProtocol.ReplicaStored>(
             new ReplicaProtocol.StoreReplica(ring.Epoch, ring.PartitionOf(KeyOf(from)), KeyOf(from), popped, null, Second),
             Timeout.InfiniteTimeSpan);
@@ -58,7 +59,9 @@ public sealed class ListMoveSpec
     [Fact]
     public void A_colocated_script_that_only_one_primary_has_is_repaired_soon() => Run(async (world, cluster) =>
     {
-        var (nodes, ring, client) = (cluster.Nodes, cluster.Nodes.Ring(A)!, await cluster.Connect(C));
+        var nodes = cluster.Nodes;
+        var ring = cluster.Nodes.Ring(A)!;
+        var client = await cluster.Connect(C);
         var from = KeysApart(ring, "list", 20).First(key => ring.PreferenceList(KeyOf(key), 3).Primaries[0] == nodes.Id(A));
         var to = $"{{{from}}}taken";
         await world.Delay(30 * Second);
@@ -144,7 +147,9 @@ public sealed class ListMoveSpec
     private static async Task<(string From, string To)> CrashLeaderAfterOneCopy(
         RedisCluster cluster, bool ascends, string next = "next", bool awaitsPop = false)
     {
-        var (world, nodes, ring) = (cluster.World, cluster.Nodes, cluster.Nodes.Ring(A)!);
+        var world = cluster.World;
+        var nodes = cluster.Nodes;
+        var ring = cluster.Nodes.Ring(A)!;
         var keys = Array.FindAll(
             KeysApart(ring, "list", 20), key => ring.PreferenceList(KeyOf(key), 3).Primaries[0] == nodes.Node(A)!.Settings.Id);
         var (from, to) = ascends ? (keys[0], keys[1]) : (keys[1], keys[0]);

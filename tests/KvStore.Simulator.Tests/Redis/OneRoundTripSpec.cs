@@ -32,7 +32,8 @@ public sealed class OneRoundTripSpec
         await Plant(cluster, keys[4], "41", C);
         await client.Expect($"INCR {keys[4]}", ":1");
         await world.Delay(Second / 10);
-        var (atB, atC) = (await CopyOn(cluster, B, keys[4]), await CopyOn(cluster, C, keys[4]));
+        var atB = await CopyOn(cluster, B, keys[4]);
+        var atC = await CopyOn(cluster, C, keys[4]);
         Assert.False(atB.Context.Covers(Planted));
         Assert.True(atC.Context.Covers(atB.Context));
 

@@ -24,7 +24,8 @@ public sealed class OverloadSpec
         if (sickness is not null) _ = Sickness.Named(sickness).Inflict(world, cluster.Nodes, 2, 60 * Second);
 
         var flood = Task.WhenAll(Enumerable.Range(0, 90).Select(_ => Pipeline()));
-        var (longest, waiting) = (sickness is null ? Second / 10 : Second, 0);
+        var longest = sickness is null ? Second / 10 : Second;
+        var waiting = 0;
         for (; !flood.IsCompleted; waiting = Math.Max(waiting, GateOf(cluster).Waiting))
             Assert.InRange(await world.Time(single.Expect("SET key0 1", "+OK")), default, longest);
         await flood;
@@ -57,7 +58,9 @@ public sealed class OverloadSpec
     [Fact]
     public void Commands_wait_for_a_turn_but_never_start_late_or_for_a_worker_that_has_left() => Run(async (world, cluster) =>
     {
-        var (client, worker, other) = (await cluster.Connect(0), await cluster.Connect(0), await cluster.Connect(1));
+        var client = await cluster.Connect(0);
+        var worker = await cluster.Connect(0);
+        var other = await cluster.Connect(1);
         await other.Expect("LPUSH jobs a", ":1");
         using (new FullGate(GateOf(cluster)))
         {
@@ -86,7 +89,9 @@ public sealed class OverloadSpec
     public void A_lagging_replica_of_another_leader_slows_the_origin_until_it_is_slow(string bucket, string fault, int at) =>
         Run(async (world, cluster) =>
         {
-            var (ring, name, leader) = (cluster.Nodes.Ring(0)!, BucketName.Create(bucket), cluster.Nodes.Node(1)!.Settings.Id);
+            var ring = cluster.Nodes.Ring(0)!;
+            var name = BucketName.Create(bucket);
+            var leader = cluster.Nodes.Node(1)!.Settings.Id;
             var commands = Enumerable.Range(0, 1000)
                 .Where(i => ring.PreferenceList(new BucketKey(name, Key.Of($"{i}")), 3).Primaries[0] == leader)
                 .Take(100).Select(i => $"SET {i} 1").ToList();

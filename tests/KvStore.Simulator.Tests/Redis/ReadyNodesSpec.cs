@@ -16,7 +16,8 @@ public sealed class ReadyNodesSpec
     {
         var nodes = await Begin(cluster);
         foreach (var node in nodes) await (await cluster.Connect(node)).Expect(AskMaster, $"*[$n{nodes[0]} $6380]");
-        var (client, subscriber) = (await cluster.Connect(nodes[2]), await cluster.Connect(nodes[2]));
+        var client = await cluster.Connect(nodes[2]);
+        var subscriber = await cluster.Connect(nodes[2]);
         await client.Expect("SENTINEL get-master-addr-by-name other", "_");
         await client.Expect("SENTINEL REPLICAS other", "-ERR No such master with that name");
         Assert.Equal(2, (await client.Ask("SENTINEL REPLICAS mymaster")).Items!.Length);
@@ -52,11 +53,13 @@ public sealed class ReadyNodesSpec
     public void A_node_that_is_cut_off_disconnects_its_clients_and_names_no_master() => Run(async (world, cluster) =>
     {
         await Begin(cluster);
-        var (idle, elsewhere) = (await cluster.Connect(0), await Waiting(cluster, 1, "BRPOP jobs 0"));
+        var idle = await cluster.Connect(0);
+        var elsewhere = await Waiting(cluster, 1, "BRPOP jobs 0");
         cluster.Nodes.Isolate(0);
         Assert.InRange(await world.Time(idle.Receive()), 2 * Second, 12 * Second);
 
-        var (worker, subscriber) = (await Waiting(cluster, 0, "BRPOP jobs 0"), await Waiting(cluster, 0, "SUBSCRIBE news"));
+        var worker = await Waiting(cluster, 0, "BRPOP jobs 0");
+        var subscriber = await Waiting(cluster, 0, "SUBSCRIBE news");
         var client = await cluster.Connect(0);
         await world.Delay(2 * Second);
         Assert.Equal((true, true, false), (worker.IsClosed, subscriber.IsClosed, elsewhere.IsClosed));
@@ -73,7 +76,8 @@ public sealed class ReadyNodesSpec
     public void A_minority_disconnects_only_the_clients_that_block_on_strong_keys() => Run(nodes: 5, async (world, cluster) =>
     {
         await Begin(cluster);
-        var (strong, sloppy) = (await cluster.Connect(0, RedisCluster.Strong), await Waiting(cluster, 0, "BRPOP jobs 0"));
+        var strong = await cluster.Connect(0, RedisCluster.Strong);
+        var sloppy = await Waiting(cluster, 0, "BRPOP jobs 0");
         strong.Send("BRPOP jobs 0");
         await world.Delay(Second);
         cluster.Nodes.Split([0, 1]);

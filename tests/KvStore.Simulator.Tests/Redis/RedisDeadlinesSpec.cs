@@ -15,14 +15,16 @@ public sealed class RedisDeadlinesSpec
     public void Clients_of_other_nodes_are_served_within_a_second_while_a_node_fails_and_returns(string fault) =>
         Run(async (world, cluster) =>
         {
-            var (faults, writes) = (Suffer(), 0);
+            var faults = Suffer();
+            var writes = 0;
             await Task.WhenAll(Enumerable.Range(0, 6).Select(client => cluster.Repeat(
                 faults, RedisCluster.Default, connection => WriteAndRead(connection, client), node: client % 2)));
             await faults;
 
             async Task WriteAndRead(RedisConnection connection, int client)
             {
-                var (key, value) = ($"key{client}-{world.Random.Next(8)}", ++writes);
+                var key = $"key{client}-{world.Random.Next(8)}";
+                var value = ++writes;
                 Assert.InRange(await world.Time(connection.Expect($"SET {key} {value}", "+OK")), default, Second);
                 await cluster.Think(200);
                 Assert.InRange(await world.Time(connection.Expect($"GET {key}", $"${value}")), default, Second);
@@ -47,7 +49,9 @@ public sealed class RedisDeadlinesSpec
     public void A_node_with_idle_blocked_and_busy_clients_stops_promptly_and_answers_every_accepted_command() =>
         Run(async (world, cluster) =>
         {
-            var (idle, blocked, busy) = (await cluster.Connect(0), await cluster.Connect(0), await cluster.Connect(0));
+            var idle = await cluster.Connect(0);
+            var blocked = await cluster.Connect(0);
+            var busy = await cluster.Connect(0);
             blocked.Send("BLPOP jobs 0");
             busy.Send(Enumerable.Repeat("INCR n", 2000));
             var replies = await busy.Receive(10);
@@ -64,7 +68,8 @@ public sealed class RedisDeadlinesSpec
     [Fact]
     public void A_blocked_command_wakes_at_once_and_times_out_on_time_even_without_a_quorum() => Run(async (world, cluster) =>
     {
-        var (producer, worker) = (await cluster.Connect(0), await cluster.Connect(2));
+        var producer = await cluster.Connect(0);
+        var worker = await cluster.Connect(2);
         // The pushes fall at different times between two polls, which would otherwise hide a lost announcement.
         for (var job = 0; job < 5; job++)
         {

@@ -47,7 +47,8 @@ public sealed class SplitBrainSpec
     public void The_minority_refuses_them_in_every_form_and_changes_nothing() => Run(nodes: 5, async (world, cluster) =>
     {
         var sides = await Sides.Connect(cluster);
-        var (client, spaces) = (sides.Minority, sides.Minority.Listener.Spaces);
+        var client = sides.Minority;
+        var spaces = sides.Minority.Listener.Spaces;
         await client.Expect("SET {t}lock old NX", "+OK");
         await client.Expect("RPUSH {t}jobs one", ":1");
         await client.Expect("WATCH {t}lock", "+OK");
@@ -211,7 +212,9 @@ public sealed class SplitBrainSpec
     [Fact]
     public void A_primary_that_has_lost_its_data_is_no_part_of_the_majority() => Run(async (world, cluster) =>
     {
-        var (stale, emptied, current) = (0, 1, 2);
+        var stale = 0;
+        var emptied = 1;
+        var current = 2;
         cluster.Nodes.Isolate(stale);
         await world.Delay(15 * Second);
         await (await cluster.Connect(current)).Expect("SET lock first NX", "+OK");

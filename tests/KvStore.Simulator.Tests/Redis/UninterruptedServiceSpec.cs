@@ -56,7 +56,9 @@ public sealed class UninterruptedServiceSpec
     [Trait("Run", "Release")]
     public void While_a_node_is_killed_and_replaced() => Serve(nodes: 3, async cluster =>
     {
-        var (nodes, owner, lost) = (cluster.Nodes, cluster.Nodes.Node(0)!.RingOwner, cluster.Nodes.Node(2)!.Settings.Id);
+        var nodes = cluster.Nodes;
+        var owner = cluster.Nodes.Node(0)!.RingOwner;
+        var lost = cluster.Nodes.Node(2)!.Settings.Id;
         nodes.Crash(2, CrashKind.Reset);
         nodes.Add(Partitions);
         await cluster.World.Delay(5 * Second);
@@ -117,10 +119,12 @@ public sealed class UninterruptedServiceSpec
 
     private static async Task UseKeys(RedisCluster cluster, string bucket, Task end)
     {
-        var (client, worker) = (await cluster.Connect(0, bucket), await cluster.Connect(0, bucket));
+        var client = await cluster.Connect(0, bucket);
+        var worker = await cluster.Connect(0, bucket);
         for (var step = 0; !end.IsCompleted; step++)
         {
-            var (key, round) = (step % Keys, step / Keys + 1);
+            var key = step % Keys;
+            var round = step / Keys + 1;
             worker.Send($"BLPOP jobs{key} 0");
             await client.Expect($"SET value{key} {round}", "+OK");
             await client.Expect($"GET value{key}", $"${round}");

@@ -90,7 +90,8 @@ public sealed class WaitingOrderSpec
     {
         for (var node = 0; node < 3; node++)
         {
-            var (workers, late) = (await Block(cluster, [2, 0, 1], "BLPOP q 0"), await cluster.Connect(node));
+            var workers = await Block(cluster, [2, 0, 1], "BLPOP q 0");
+            var late = await cluster.Connect(node);
             late.Send("RPUSH q 0", "BLPOP q 0.05", "RPUSH other x", "RPUSH q 1 2 3", "BLPOP q other 0.001");
             Assert.Equal($":1 _ :{node + 1} :3 *[$q $3]", string.Join(' ', (await late.Receive(5)).Select(Text)));
             foreach (var (job, worker) in workers.Index()) Assert.Equal($"*[$q ${job}]", await worker.Next());
@@ -115,7 +116,8 @@ public sealed class WaitingOrderSpec
     [Trait("Run", "Release")]
     public void A_client_that_has_left_and_a_node_that_hangs_hold_up_nobody() => Run(async (world, cluster) =>
     {
-        var (workers, producer) = (await Block(cluster, [1, 0, 2, 2, 1, 0], "BLPOP q 0"), await cluster.Connect(0));
+        var workers = await Block(cluster, [1, 0, 2, 2, 1, 0], "BLPOP q 0");
+        var producer = await cluster.Connect(0);
         workers[0].Close();
         await world.Delay(Second / 10);
         await producer.Expect("RPUSH q a", ":1");

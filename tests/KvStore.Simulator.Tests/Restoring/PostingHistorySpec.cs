@@ -16,7 +16,8 @@ public sealed class PostingHistorySpec
     [InlineData("-5 5 5", 1, "invented")]
     public async Task A_transfer_must_be_whole_and_of_its_time(string amounts, int seconds, string violation)
     {
-        var (history, books) = (new PostingHistory(() => World.Epoch), new RestoredBooks());
+        var history = new PostingHistory(() => World.Epoch);
+        var books = new RestoredBooks();
         await history.Post("bank", [("a0", -5), ("a1", 5)], _ => Task.FromResult(RequestResult.Done));
         foreach (var (account, amount) in amounts.Split(' ', StringSplitOptions.RemoveEmptyEntries).Index())
         {

@@ -53,7 +53,8 @@ public sealed class DistanceSpec(ITestOutputHelper output)
     public void A_sick_leader_in_another_site_is_found(string name) => Run("abc", 20, 80, async (world, sites) =>
     {
         var load = await Warm(world, sites);
-        var (began, sick) = (world.Now, Sickness.Named(name).Inflict(world, sites.Nodes, 0, Ms(8000)));
+        var began = world.Now;
+        var sick = Sickness.Named(name).Inflict(world, sites.Nodes, 0, Ms(8000));
         var running = load.Run(Rate, sick, [1, 2]);
         while (!sick.IsCompleted && !IsSlow(sites, 1, 0)) await world.Delay(Ms(10));
         var foundAfter = world.Now - began;
@@ -68,12 +69,15 @@ public sealed class DistanceSpec(ITestOutputHelper output)
     public void Requests_that_travel_do_not_lower_the_limit_in_flight(int node) => Run("abc", 20, 300, async (world, sites) =>
     {
         await Warm(world, sites);
-        var (end, done, lowest) = (world.Delay(Ms(node == 0 ? 1000 : 4000)), 0, int.MaxValue);
+        var end = world.Delay(Ms(node == 0 ? 1000 : 4000));
+        var done = 0;
+        var lowest = int.MaxValue;
         await Task.WhenAll(Enumerable.Range(0, 8).Select(client => sites.Redis.Repeat(end, "default", async connection =>
         {
             connection.Send(Enumerable.Range(0, 32).Select(key => $"SET {client}-{key}-{done} v"));
             Assert.All(await connection.Receive(32), reply => Assert.Equal(RequestResult.Done, reply.Result));
-            (done, lowest) = (done + 32, Math.Min(lowest, sites.Nodes.Node(node)!.Admission.Limit));
+            done += 32;
+            lowest = Math.Min(lowest, sites.Nodes.Node(node)!.Admission.Limit);
         }, node)));
         output.WriteLine($"{done} writes, lowest limit {lowest}");
         Assert.InRange(lowest, AdmissionLimit.Initial, int.MaxValue);

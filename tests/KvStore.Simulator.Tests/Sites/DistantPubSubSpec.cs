@@ -14,11 +14,14 @@ public sealed class DistantPubSubSpec(ITestOutputHelper output)
     public void A_steady_stream_reaches_the_farthest_site_in_order_and_without_queueing(int bytes, int everyMilliseconds) =>
         SiteScript.Run("abc", async (world, sites) =>
         {
-            var (publisher, subscriber) = (await sites.Redis.Connect(0), await sites.Redis.Connect(2));
+            var publisher = await sites.Redis.Connect(0);
+            var subscriber = await sites.Redis.Connect(2);
             await subscriber.Ask("SUBSCRIBE news");
             await world.Delay(TimeSpan.FromSeconds(3));
-            var (count, interval) = (2000 / everyMilliseconds, TimeSpan.FromMilliseconds(everyMilliseconds));
-            var (began, delays) = (world.Now, new List<TimeSpan>());
+            var count = 2000 / everyMilliseconds;
+            var interval = TimeSpan.FromMilliseconds(everyMilliseconds);
+            var began = world.Now;
+            var delays = new List<TimeSpan>();
             await Task.WhenAll(Publish(), Receive());
             // The window has opened by the last quarter.
             var worst = delays[^(count / 4)..].Max();

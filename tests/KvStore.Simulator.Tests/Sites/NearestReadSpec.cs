@@ -84,7 +84,8 @@ public sealed class NearestReadSpec(ITestOutputHelper output)
         foreach (var key in Keys) await sites.Redis.Ask(RedisCluster.Default, $"SET {key} 1");
         foreach (var site in SiteCluster.Names)
         {
-            var (application, node) = (sites.StartApplication(site), sites.In(site)[0]);
+            var application = sites.StartApplication(site);
+            var node = sites.In(site)[0];
             string[] contacts = [$"{sites.Nodes.Machine(0).Host}:4053"];
             var unaware = KvClient.Create(contacts, options: null, _ => application.System);
             // A simulated node has no Akka.Remote address, so its embedded client reaches only that node.
@@ -115,7 +116,10 @@ public sealed class NearestReadSpec(ITestOutputHelper output)
             else
                 world.Network.Partition(
                     sites.In(lost).Select(sites.Nodes.Machine), sites.Serving.Except(sites.In(lost)).Select(sites.Nodes.Machine));
-            var (lostAt, last, failed, sent) = (world.Now, world.Now, 0, new List<Task>());
+            var lostAt = world.Now;
+            var last = world.Now;
+            var failed = 0;
+            var sent = new List<Task>();
             for (; world.Now < lostAt + (12 * Second); await world.Delay(Second / 100)) sent.Add(Send(sent.Count));
             await Task.WhenAll(sent);
             output.WriteLine($"outage {last - lostAt}, {failed} failed");

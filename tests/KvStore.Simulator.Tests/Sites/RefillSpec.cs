@@ -86,7 +86,8 @@ public sealed class RefillSpec(ITestOutputHelper output)
         async Task<TimeSpan> ReplaceAsLoadBegins(int node)
         {
             var commits = new TaskCompletionSource();
-            var (replaced, sources) = (Replace(node, commits.TrySetResult), Running);
+            var replaced = Replace(node, commits.TrySetResult);
+            var sources = Running;
             await commits.Task;
             await load.Run(perSecond: 200, replaced, sources);
             return await replaced;
@@ -151,7 +152,8 @@ public sealed class RefillSpec(ITestOutputHelper output)
     private void Compare(string layout, string lost, Func<int, Task<TimeSpan>> refill, Func<Task>? prepare = null) =>
         SiteScript.Run(layout, settings: Settings, script: async (world, sites) =>
         {
-            (_world, _sites) = (world, sites);
+            _world = world;
+            _sites = sites;
             if (prepare is not null) await prepare();
             foreach (var node in Running) Nodes.Machine(node).Bandwidth = _bandwidth;
             var times = new List<double>();
@@ -204,7 +206,8 @@ public sealed class RefillSpec(ITestOutputHelper output)
         Nodes.Crash(node, CrashKind.Reset);
         Nodes.Wipe(node);
         var via = Running[0];
-        var (owner, ring) = (Nodes.Node(via)!.RingOwner, Nodes.Ring(via)!);
+        var owner = Nodes.Node(via)!.RingOwner;
+        var ring = Nodes.Ring(via)!;
         var seed = ring.Member(Nodes.Node(via)!.Settings.Id)!.Address;
         var added = Nodes.Add($"kv-store.cluster.seeds = [\"{seed}\"]", site: ring.SiteOf(lost));
         Nodes.Machine(added).Bandwidth = _bandwidth;

@@ -40,7 +40,8 @@ public sealed class SiteChangesSpec
     [Fact]
     public void A_lost_site_is_dropped_and_another_takes_its_place() => SiteScript.Run("aabbc", async (world, sites) =>
     {
-        var (load, lost) = (new SiteLoad(world, sites.Nodes), sites.Nodes.Node(4)!.Settings.Id);
+        var load = new SiteLoad(world, sites.Nodes);
+        var lost = sites.Nodes.Node(4)!.Settings.Id;
         await load.Prepare();
         await load.Run(100, world.Delay(TimeSpan.FromSeconds(1)));
         sites.Destroy("c");
@@ -133,7 +134,8 @@ public sealed class SiteChangesSpec
     /// </summary>
     private static async Task AssertLeadersIn(string site, World world, SiteCluster sites)
     {
-        var (leaders, roundTrip) = (sites.In(site), site == "c" ? SiteCluster.Far : SiteCluster.Near);
+        var leaders = sites.In(site);
+        var roundTrip = site == "c" ? SiteCluster.Far : SiteCluster.Near;
         var before = Array.ConvertAll(leaders, node => sites.Nodes.Node(node)!.Requests.Started);
         foreach (var bucket in new[] { RedisCluster.Default, RedisCluster.Strong })
         {

@@ -36,7 +36,8 @@ public sealed class SiteTargetsSpec(ITestOutputHelper output)
                 foreach (var kind in requests.GroupBy(request => (request.Kind, request.IsWrite)))
                 {
                     var latencies = kind.Select(request => request.Latency).Order().ToList();
-                    var (median, slowest) = (latencies[latencies.Count / 2], latencies[^1]);
+                    var median = latencies[latencies.Count / 2];
+                    var slowest = latencies[^1];
                     var figure = $"{layout}, {kind.Key.Kind} in {site}: p50 {Show(median)}, slowest {Show(slowest)}";
                     output.WriteLine(figure);
                     if (kind.Key.IsWrite ? site == SiteCluster.A && median > 1.5 * SiteCluster.Near : slowest >= SiteCluster.Near)
@@ -89,7 +90,8 @@ public sealed class SiteTargetsSpec(ITestOutputHelper output)
     {
         var running = load.Run(Rate, world.Delay(10 * Second));
         await world.Delay(Second);
-        var (lostAt, others) = (world.Now, sites.Serving.Except(sites.In(site)).ToArray());
+        var lostAt = world.Now;
+        var others = sites.Serving.Except(sites.In(site)).ToArray();
         if (fault == CutOff) sites.Cut(site);
         else sites.Kill(site, fault == Killed ? CrashKind.Reset : CrashKind.Silent);
         var requests = Array.FindAll(await running, request => others.Contains(request.Node));

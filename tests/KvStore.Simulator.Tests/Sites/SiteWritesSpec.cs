@@ -32,7 +32,8 @@ public sealed class SiteWritesSpec(ITestOutputHelper output)
         {
             var table = new TableRequests(sites.Nodes.Node(0)!.OpenTables(waitsForIndexes: false));
             await table.Create();
-            var (plain, strong) = (await sites.Redis.Connect(0), await sites.Redis.Connect(0, RedisCluster.Strong));
+            var plain = await sites.Redis.Connect(0);
+            var strong = await sites.Redis.Connect(0, RedisCluster.Strong);
             await plain.Expect("HSET hash f v", ":1");
             await plain.Expect("RPUSH list v", ":1");
             if (kills) Array.ForEach(["b", "c"], site => sites.Kill(site, CrashKind.Reset));
@@ -62,7 +63,8 @@ public sealed class SiteWritesSpec(ITestOutputHelper output)
                 foreach (var command in commands)
                 {
                     // LMOVE reads first, which waits briefly for the silent primaries.
-                    var (sent, reply) = (world.Now, await client.Ask(command));
+                    var sent = world.Now;
+                    var reply = await client.Ask(command);
                     Assert.True(
                         $"{reply}".Contains($"TRYAGAIN {Isolated}", StringComparison.Ordinal) && world.Now - sent < Second / 2,
                         $"{command}: {reply} after {world.Now - sent}");
@@ -91,7 +93,8 @@ public sealed class SiteWritesSpec(ITestOutputHelper output)
     public void Unchanged_keys_that_exceed_a_batch_all_reach_a_second_site(string counter) =>
         SiteScript.Run("abc", async (_, sites) =>
         {
-            var (client, keys) = (await sites.Redis.Connect(0), Enumerable.Range(0, 18).Select(i => $"{{k}}{i}").ToList());
+            var client = await sites.Redis.Connect(0);
+            var keys = Enumerable.Range(0, 18).Select(i => $"{{k}}{i}").ToList();
             await client.Expect($"INCR {counter}", ":1");
             for (var i = 0; i < keys.Count; i++) await PlantAtLeader(sites, keys[i], new byte[1 << 20], (ulong)i + 1);
             foreach (var command in (string[])["MULTI", .. keys.Select(key => $"SETNX {key} v"), $"INCR {counter}", "EXEC"])
@@ -109,7 +112,8 @@ public sealed class SiteWritesSpec(ITestOutputHelper output)
     public void Lost_nodes_can_be_removed_with_writes_in_flight(string layout, bool rewinds, params int[] lost) =>
         SiteScript.Run(layout, async (world, sites) =>
         {
-            var (load, owner) = (new SiteLoad(world, sites.Nodes), sites.Nodes.Node(0)!.RingOwner);
+            var load = new SiteLoad(world, sites.Nodes);
+            var owner = sites.Nodes.Node(0)!.RingOwner;
             var removals = Array.ConvertAll(lost, node => new RingChange.Remove(sites.Nodes.Node(node)!.Settings.Id));
             await load.Prepare();
             await load.Run(100, world.Delay(3 * Second));
@@ -140,7 +144,8 @@ public sealed class SiteWritesSpec(ITestOutputHelper output)
                 {
                     await clients[0].Ask(command);
                     await world.Delay(15 * Second);
-                    var (idle, sent) = (await world.Time(clients[0].Ask(command)), new List<Task<TimeSpan>>());
+                    var idle = await world.Time(clients[0].Ask(command));
+                    var sent = new List<Task<TimeSpan>>();
                     for (; sent.Count < 200; await world.Delay(Second / 200))
                         sent.Add(world.Time(clients[sent.Count % clients.Length].Ask(command)));
                     var busy = (await Task.WhenAll(sent)).Order().ElementAt(sent.Count / 2);
@@ -153,7 +158,8 @@ public sealed class SiteWritesSpec(ITestOutputHelper output)
     /// <summary>Stores a write that was never acknowledged on the first node only.</summary>
     private static async Task PlantAtLeader(SiteCluster sites, string name, byte[] value, ulong counter)
     {
-        var (ring, key) = (sites.Nodes.Ring(0)!, KeyOf(name));
+        var ring = sites.Nodes.Ring(0)!;
+        var key = KeyOf(name);
         var version = Sibling.OfValue(new Dot(Incarnation.Of(new NodeId(7, 7), 1, 1), counter), value);
         var state = SiblingSet.Empty.Update(VersionVector.Empty, version);
         var store = new ReplicaProtocol.StoreReplica(ring.Epoch, ring.PartitionOf(key), key, state, null, Second);

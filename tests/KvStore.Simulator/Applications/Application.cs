@@ -25,7 +25,9 @@ internal sealed class Application
     public Application(World world, SimulatedCluster cluster, SimulatedMachine machine)
     {
         if (!machine.IsUp) machine.Restart();
-        (_world, Process, Name) = (world, machine.Process, $"{machine.Name}@{world.Steps}");
+        _world = world;
+        Process = machine.Process;
+        Name = $"{machine.Name}@{world.Steps}";
         var contacts = string.Join(", ", Enumerable.Range(0, cluster.Count).Select(i => $"\"{cluster.Machine(i).Host}:4053\""));
         System = Process.Start("application", ConfigurationFactory.ParseString($"""
             {KvPersistence.JournalId}.contact-points = [{contacts}]

@@ -33,7 +33,8 @@ internal sealed class ApplicationFleet(World world, SimulatedCluster cluster)
         await Task.WhenAll(clusterFaults(), InflictFaults(applications, stop.Token));
         cluster.HealAll();
 
-        var (healed, live) = (world.Now, _runs.FindAll(run => !run.Application.Process.IsDead));
+        var healed = world.Now;
+        var live = _runs.FindAll(run => !run.Application.Process.IsDead);
         var stuck = live.Where(run => !run.Workload.HasProgressed(run.Application, healed));
         while (stuck.Any() && world.Now < healed + RecoversWithin) await world.Delay(Second);
         List<string> violations =
@@ -58,7 +59,8 @@ internal sealed class ApplicationFleet(World world, SimulatedCluster cluster)
         foreach (var seconds in (int[])[2, 4, 6, 30])
         {
             await world.Delay(world.Random.Between(TimeSpan.Zero, 2 * Second));
-            var (victim, time) = (world.Random.Next(Machines), world.Random.Between(seconds * Second / 3, seconds * Second));
+            var victim = world.Random.Next(Machines);
+            var time = world.Random.Between(seconds * Second / 3, seconds * Second);
             var machine = applications[victim].Machine;
             switch (world.Random.Next(3))
             {

@@ -15,7 +15,8 @@ internal static class ApplicationSimulation
     {
         // Without direct connections the client needs Akka.Remote, which does not run in a simulation.
         using var world = new World(options with { NoDirectConnectionsProbability = 0 });
-        var (violations, operations) = (new List<string>(), 0);
+        var violations = new List<string>();
+        var operations = 0;
         Run(world, scenario.Nodes, async cluster =>
         {
             var fleet = new ApplicationFleet(world, cluster);

@@ -66,7 +66,8 @@ internal sealed class JournalWorkload(World world) : IApplicationWorkload
         var history = _histories[id];
         for (Entity? entity = null; !stopped.IsCancellationRequested; await application.Idle(maxPause))
         {
-            var (count, confirmed) = (entity is null ? 0 : 1 + application.Process.Random.Next(3), history.Confirmed);
+            var count = entity is null ? 0 : 1 + application.Process.Random.Next(3);
+            var confirmed = history.Confirmed;
             string[] words = [.. Enumerable.Range(0, count).Select(_ => $"w{++_words}")];
             history.Writes.Add(words);
             entity ??= new Entity(application, id);
@@ -76,7 +77,11 @@ internal sealed class JournalWorkload(World world) : IApplicationWorkload
                 continue;
             }
             history.States.Add((state, confirmed + count));
-            if (count > 0) (_persistedAt[id], Operations) = (world.Now, Operations + 1);
+            if (count > 0)
+            {
+                _persistedAt[id] = world.Now;
+                Operations++;
+            }
         }
     }
 

@@ -53,7 +53,8 @@ internal sealed class KeyWorkload(World world) : IApplicationWorkload
         for (; !stopped.IsCancellationRequested; await application.Idle(TimeSpan.FromMilliseconds(600)))
         {
             var kind = (ChangeKind)application.Process.Random.Next(Enum.GetValues<ChangeKind>().Length);
-            var (number, began) = (_changes.Count, world.Now - application.Paused);
+            var number = _changes.Count;
+            var began = world.Now - application.Paused;
             _changes.Add((kind, WriteStatus.Unknown));
             var status = await RequestObserver.Observe(Change(application.Client, kind, $"k{number}"));
             _changes[number] = (kind, status);

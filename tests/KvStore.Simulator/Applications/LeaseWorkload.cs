@@ -56,7 +56,8 @@ internal sealed class LeaseWorkload(World world) : IApplicationWorkload
     private bool Observe(KvLease lease, bool isNew)
     {
         if (lease.FencingToken is not { } token) return false;
-        var (name, owner) = (lease.Settings.LeaseName, lease.Settings.OwnerName);
+        var name = lease.Settings.LeaseName;
+        var owner = lease.Settings.OwnerName;
         foreach (var rival in _leases.Where(other => other != lease && other.Settings.LeaseName == name && other.CheckLease()))
             _violations.Add($"two holders: {owner} and {rival.Settings.OwnerName} hold {name} at {world.Now}");
         if (_latest.TryGetValue(name, out var latest) && (isNew ? token <= latest.Token : token != latest.Token))

@@ -31,8 +31,12 @@ internal sealed class SimulatedSockets
     private readonly SimulatedProcess _process;
     private readonly Connector _connector;
 
-    private SimulatedSockets(SimulatedNetwork network, SimulatedProcess process) =>
-        (_network, _process, _connector) = (network, process, new Connector(Settings, Connect, (_, problem) => problem.Message));
+    private SimulatedSockets(SimulatedNetwork network, SimulatedProcess process)
+    {
+        _network = network;
+        _process = process;
+        _connector = new Connector(Settings, Connect, (_, problem) => problem.Message);
+    }
 
     /// <summary>Gives a process's actor system its sockets and timers.</summary>
     public static void Install(World world, SimulatedProcess process)

@@ -38,7 +38,9 @@ internal sealed class AtomicSimulation
 
     public AtomicSimulation(World world, Scenario scenario)
     {
-        (_world, _scenario, _timeline) = (world, scenario, new Timeline(world));
+        _world = world;
+        _scenario = scenario;
+        _timeline = new Timeline(world);
         _cluster = new RedisCluster(world, NewCluster());
     }
 
@@ -78,7 +80,8 @@ internal sealed class AtomicSimulation
             buckets = more!;
         }
         // With the low limits, a list of three elements has pages, and a member of a log that was away needs a copy.
-        var (random, logs) = (_world.Fork("limits"), new LogOptions { SweepInterval = TimeSpan.FromSeconds(3) });
+        var random = _world.Fork("limits");
+        var logs = new LogOptions { SweepInterval = TimeSpan.FromSeconds(3) };
         var memtable = $"kv-store.storage.memtable-bytes = {(random.Chance(0.2) ? 64 : 512)} KiB";
         return new SimulatedCluster(_world, _scenario.Nodes, _scenario.Settings + memtable, buckets)
         {

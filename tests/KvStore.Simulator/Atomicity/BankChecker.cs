@@ -41,7 +41,8 @@ internal sealed class BankChecker(IReadOnlyList<BankCall> history, IReadOnlyDict
         foreach (var (call, access) in history.SelectMany(call => call.Accesses, (call, access) => (call, access)))
         {
             if (access.Seen is not { } seen) continue;
-            var (account, journal) = (access.Account, journals[access.Account]);
+            var account = access.Account;
+            var journal = journals[access.Account];
             var sum = journal.Take(seen.Entries).Sum(id => AmountOf(id, account));
             if (access.Amount is null ? seen.Entries > journal.Length : seen.Entries != Array.IndexOf(journal, call.Id) + 1)
                 yield return $"wrong version: {call}, but {account} has {string.Join(' ', journal)}";
@@ -53,7 +54,8 @@ internal sealed class BankChecker(IReadOnlyList<BankCall> history, IReadOnlyDict
     private IEnumerable<string> CheckOrder()
     {
         var successors = Dependencies().ToLookup(edge => edge.Before, edge => edge.After);
-        var (path, visited) = (new List<string>(), new HashSet<string>());
+        var path = new List<string>();
+        var visited = new HashSet<string>();
         if (history.Any(call => ReachesCycle(call.Id)))
             yield return $"not serializable: {string.Join(" < ", path.Skip(path.IndexOf(path[^1])).Select(id => _calls[id]))}";
 
@@ -75,7 +77,8 @@ internal sealed class BankChecker(IReadOnlyList<BankCall> history, IReadOnlyDict
         {
             foreach (var read in call.Accesses.Where(access => access.Amount is null))
             {
-                var (journal, entries) = (journals[read.Account], read.Seen!.Value.Entries);
+                var journal = journals[read.Account];
+                var entries = read.Seen!.Value.Entries;
                 if (entries > 0) yield return (journal[entries - 1], call.Id);
                 if (entries < journal.Length) yield return (call.Id, journal[entries]);
             }

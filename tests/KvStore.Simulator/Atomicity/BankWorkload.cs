@@ -41,7 +41,8 @@ internal sealed class BankWorkload(BucketClient client, Func<bool> hasFallbacks)
     public Task Step(RedisConnection connection)
     {
         var random = client.World.Random;
-        var (accounts, amount) = (client.Draw(_accounts, random.Chance(0.3) ? 3 : 2), 1 + random.Next(999));
+        var accounts = client.Draw(_accounts, random.Chance(0.3) ? 3 : 2);
+        var amount = 1 + random.Next(999);
         Access[] transfer = [new(accounts[0], -amount), new(accounts[1], amount), .. Reads(accounts[2..])];
         return random.Next(12) switch
         {
@@ -77,7 +78,8 @@ internal sealed class BankWorkload(BucketClient client, Func<bool> hasFallbacks)
 
     private async Task Run(RedisConnection connection, Method method, Access[] accesses)
     {
-        var (id, sent) = ($"t{++_ids}", client.World.Now);
+        var id = $"t{++_ids}";
+        var sent = client.World.Now;
         var reply = await method(connection, id, accesses);
         var result = reply.IsNull ? RequestResult.NotDone : reply.Result;
         for (var i = 0; result == RequestResult.Done && i < accesses.Length; i++)

@@ -40,7 +40,8 @@ internal sealed class MoveWorkload(BucketClient client) : IAtomicWorkload
     {
         var kind = client.World.Random.Next(10);
         var keys = client.Draw(kind < 2 ? _sets : _lists, 2);
-        var (from, to) = (keys[0], keys[1]);
+        var from = keys[0];
+        var to = keys[1];
         return kind switch
         {
             0 or 1 => Move($"SMOVE {from} {to} {keys[kind]}a", member: $"{keys[kind]}a"),

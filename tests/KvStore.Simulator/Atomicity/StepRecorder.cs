@@ -22,7 +22,8 @@ internal sealed class StepRecorder(string node, Timeline timeline, Func<BucketKe
                 break;
             case InternalCommand { Command: { Kind: InvocationKind.TransactionStep } sent }
                 when !_steps.ContainsKey(sent.Request):
-                var (text, client) = ($"  {node} {sent.Key} {TransactionStep.Decode(sent.Invocation)}", clientOf(sent.Key));
+                var text = $"  {node} {sent.Key} {TransactionStep.Decode(sent.Invocation)}";
+                var client = clientOf(sent.Key);
                 _steps[sent.Request] = (text, client);
                 timeline.Note(text, client);
                 break;

@@ -166,8 +166,8 @@ internal sealed class DiskFaults(World world, SimulatedCluster cluster)
         while (world.Now < until)
         {
             await world.Delay(until - world.Now < LookEvery ? until - world.Now : LookEvery);
-            if (cluster.Node(_victim) is not { Disk.Damage.Healed: > 0 and var healed } node || _checked == (node, healed))
-                continue;
+            if (cluster.Node(_victim) is not { Disk.Damage.Healed: var healed } node) continue;
+            if (healed == 0 || _checked == (node, healed)) continue;
             _checked = (node, healed);
             if (_promises!.BrokenBy(node) is { } violation) throw world.Failed(violation);
             await _cold.CheckServed(_victim);

@@ -31,7 +31,9 @@ internal static class TransferChecker
         var answered = calls.Where(call => call.Balances is not null).OrderBy(call => (call.Serial, call.Amounts is null))
             .ToList();
         var unknown = calls.Where(call => call is { Result: RequestResult.Unknown, Amounts: not null }).ToList();
-        var (serial, balances, unexplained) = (0L, new long[3], 0L);
+        var serial = 0L;
+        var balances = new long[3];
+        var unexplained = 0L;
         foreach (var call in answered)
         {
             var gap = call.Serial - serial - (call.Amounts is null ? 0 : 1);
@@ -46,7 +48,8 @@ internal static class TransferChecker
                 && earlier.Serial + (call.Amounts is null ? 0 : 1) > call.Serial)
                 is { } newer)
                 yield return $"went back: {newer}, then {call}";
-            (serial, balances) = (call.Serial, call.Balances!);
+            serial = call.Serial;
+            balances = call.Balances!;
         }
     }
 }

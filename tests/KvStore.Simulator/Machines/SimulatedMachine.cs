@@ -11,7 +11,9 @@ internal sealed class SimulatedMachine
 
     internal SimulatedMachine(World world, string name, int index)
     {
-        (_world, Name, Index) = (world, name, index);
+        _world = world;
+        Name = name;
+        Index = index;
         Host = $"10.0.{(index + 1) >> 8}.{(index + 1) & 255}";
         var random = world.Fork("clock of " + name);
         ClockOffset = random.Between(-world.Options.MaxClockOffset, world.Options.MaxClockOffset);

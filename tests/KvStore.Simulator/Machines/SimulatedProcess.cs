@@ -24,7 +24,8 @@ internal sealed class SimulatedProcess
 
     internal SimulatedProcess(World world, SimulatedMachine machine, int life)
     {
-        (_world, Machine) = (world, machine);
+        _world = world;
+        Machine = machine;
         Random = world.Fork($"{machine.Name}/{life}");
         _identity = Random.NextUInt64();
     }

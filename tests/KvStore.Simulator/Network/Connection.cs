@@ -93,7 +93,8 @@ internal sealed class Connection(World world, SimulatedNetwork network, Simulate
         if (To is null) return;
         Tell(From, new DisassociatedEvent(from.Self, from.AddressOf(target), inbound: false));
         TellPeer(To);
-        (To, _isClosed) = (null, true);
+        To = null;
+        _isClosed = true;
         _inFlight.Clear();
     }
 

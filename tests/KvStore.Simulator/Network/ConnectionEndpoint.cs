@@ -32,7 +32,11 @@ internal sealed class ConnectionEndpoint(World world, SimulatedNetwork network, 
 
     private bool IsSilent => network.IsCut(Other.Process.Machine, process.Machine);
 
-    public static void Join(ConnectionEndpoint one, ConnectionEndpoint other) => (one.Other, other.Other) = (other, one);
+    public static void Join(ConnectionEndpoint one, ConnectionEndpoint other)
+    {
+        one.Other = other;
+        other.Other = one;
+    }
 
     /// <summary>Stops sending. The other side receives the remaining messages and the close, and then closes too.</summary>
     public override void End()

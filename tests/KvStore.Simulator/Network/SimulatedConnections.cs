@@ -37,8 +37,8 @@ internal sealed class SimulatedConnections(World world, SimulatedNetwork network
     public (ConnectionEndpoint Caller, ConnectionEndpoint Called) Open(
         SimulatedProcess from, IActorRef caller, SimulatedProcess to, IActorRef called)
     {
-        var (one, other) =
-            (new ConnectionEndpoint(world, network, from, caller), new ConnectionEndpoint(world, network, to, called));
+        var one = new ConnectionEndpoint(world, network, from, caller);
+        var other = new ConnectionEndpoint(world, network, to, called);
         ConnectionEndpoint.Join(one, other);
         _ends.AddRange([one, other]);
         return (one, other);

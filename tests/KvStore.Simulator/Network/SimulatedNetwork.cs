@@ -19,8 +19,12 @@ internal sealed class SimulatedNetwork
     /// <summary>The open connections, in order of creation.</summary>
     private readonly List<Connection> _connections = [];
 
-    internal SimulatedNetwork(World world) =>
-        (_world, _random, Connections) = (world, world.Fork("network"), new SimulatedConnections(world, this));
+    internal SimulatedNetwork(World world)
+    {
+        _world = world;
+        _random = world.Fork("network");
+        Connections = new SimulatedConnections(world, this);
+    }
 
     /// <summary>The extra latency of each later message, in each direction.</summary>
     public TimeSpan ExtraDelay { get; set; }
@@ -141,7 +145,8 @@ internal sealed class SimulatedNetwork
     /// <summary>Draws the delay of a message, including its retransmissions if either machine loses packets.</summary>
     internal TimeSpan DrawDelay(SimulatedMachine from, SimulatedMachine to)
     {
-        var (delay, loss) = (DrawTransit(from, to), Math.Max(from.PacketLoss, to.PacketLoss));
+        var delay = DrawTransit(from, to);
+        var loss = Math.Max(from.PacketLoss, to.PacketLoss);
         for (var timeout = RetransmitAfter; loss > 0 && _random.Chance(loss); timeout *= 2) delay += timeout;
         return delay;
     }

@@ -32,7 +32,8 @@ internal sealed record ObjectChange(params string[] Words)
     public Item[] After(Item[] before)
     {
         List<Item> items = [.. before.Skip(Pops).Where(item => !Names(item))];
-        if (Place(items) is >= 0 and var place) items.InsertRange(place, Adds);
+        var place = Place(items);
+        if (place >= 0) items.InsertRange(place, Adds);
         return [.. items];
     }
 }

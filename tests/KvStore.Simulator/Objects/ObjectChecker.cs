@@ -18,7 +18,8 @@ internal sealed class ObjectChecker
 
     private ObjectChecker(IEnumerable<ObjectCall> calls, IReadOnlyList<(TimeSpan, TimeSpan)> flushes)
     {
-        (_calls, _flushes) = ([.. calls.Where(call => call.Result != RequestResult.NotDone)], flushes);
+        _calls = [.. calls.Where(call => call.Result != RequestResult.NotDone)];
+        _flushes = flushes;
         _writers = _calls.SelectMany(call => call.Change.Adds, (call, item) => (item, call)).ToDictionary();
         _versions = _writers.Keys.ToLookup(item => item.Name);
         _removers = _calls.SelectMany(call => call.Removed, (call, item) => (item, call))

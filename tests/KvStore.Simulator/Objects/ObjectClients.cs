@@ -48,7 +48,9 @@ internal sealed class ObjectClients(World world, SimulatedCluster cluster, bool 
     /// <summary>Reads every key after all faults are healed, and checks all replies.</summary>
     public async Task<IReadOnlyList<string>> Check()
     {
-        var (violations, healed, session) = (new List<string>(), world.Now, NewSession());
+        var violations = new List<string>();
+        var healed = world.Now;
+        var session = NewSession();
         foreach (var key in _lasting.Concat(_deleted).Concat(_strong))
         {
             await Send(session, [(key, new ObjectChange())], reads: true);
@@ -118,7 +120,8 @@ internal sealed class ObjectClients(World world, SimulatedCluster cluster, bool 
         {
             if (!error.Text.Contains("updated", StringComparison.Ordinal))
                 throw world.Failed($"{steps[0].Key.Name} has answered {error}");
-            (result, answers) = (RequestResult.NotDone, null);
+            result = RequestResult.NotDone;
+            answers = null;
         }
         foreach (var (i, (key, change)) in steps.Index())
         {

@@ -50,7 +50,8 @@ internal sealed class StreamClients(World world, SimulatedCluster cluster, Bucke
     private IEnumerable<string> Violations((string Id, string Token)[] entries)
     {
         var kept = _added.Where(entry => cluster.Flushes.All(flush => flush.Ended < entry.Sent)).ToList();
-        var (inStream, received) = (entries.ToHashSet(), _delivered.Concat(_claimed).ToHashSet());
+        var inStream = entries.ToHashSet();
+        var received = _delivered.Concat(_claimed).ToHashSet();
         if (_added.Count == 0) yield return $"no stream of {bucket} was changed";
         foreach (var same in kept.GroupBy(entry => (entry.Key, entry.Id)).Where(same => same.Count() > 1))
             yield return $"doubled ID: {same.Key} of {bucket} was generated at {string.Join(", ", same.Select(one => one.Sent))}";
@@ -80,7 +81,8 @@ internal sealed class StreamClients(World world, SimulatedCluster cluster, Bucke
 
     private async Task Produce(CommandSession session)
     {
-        var (sent, token) = (world.Now, $"{++_tokens}".PadRight(_random.Next(100), '.'));
+        var sent = world.Now;
+        var token = $"{++_tokens}".PadRight(_random.Next(100), '.');
         // With a fixed time, only the sequence number keeps IDs apart.
         string[] words = _random.Chance(0.3)
             ? ["XADD", Capped, "MAXLEN", $"{_random.Next(3)}", _random.Chance(0.5) ? "*" : "9999999999999-*", "token", token]

@@ -43,7 +43,8 @@ internal sealed class CacheClients(RedisCluster cluster, BucketPolicy policy) : 
     public async Task<IReadOnlyList<string>> Check()
     {
         await cluster.World.Delay(TimeSpan.FromSeconds(10));
-        var (connection, left) = (await cluster.Connect(bucket: _bucket), 0);
+        var connection = await cluster.Connect(bucket: _bucket);
+        var left = 0;
         for (var key = 0; key < Keys; key++) left += await Read(connection, key) ? 1 : 0;
         connection.Close();
         var written = _acknowledged.Count(value => value is not null);
@@ -71,7 +72,8 @@ internal sealed class CacheClients(RedisCluster cluster, BucketPolicy policy) : 
 
     private async Task Write(RedisConnection connection, int key)
     {
-        var (value, sent) = ($"v{++Operations}", cluster.World.Now);
+        var value = $"v{++Operations}";
+        var sent = cluster.World.Now;
         var reply = await connection.Ask($"SET page{key} {value.PadRight(ValueBytes, '.')}");
         if (reply.Text.StartsWith("OOM ", StringComparison.Ordinal) && sent < cluster.HealthySince) return;
         var result = cluster.ResultOf(reply, sent);

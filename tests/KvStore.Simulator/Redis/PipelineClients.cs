@@ -54,7 +54,9 @@ internal sealed class PipelineClients(RedisCluster cluster, string bucket) : IRe
 
     private (string[] Commands, Action<RedisReply[]> Record) Draw(RedisConnection connection)
     {
-        var (element, sent, list) = ($"e{++Operations}", cluster.World.Now, Lists[cluster.World.Random.Next(2)]);
+        var element = $"e{++Operations}";
+        var sent = cluster.World.Now;
+        var list = Lists[cluster.World.Random.Next(2)];
         string[] transaction = ["MULTI", $"RPUSH {Left} {element}", $"RPUSH {Right} {element}"];
         return cluster.World.Random.Next(10) switch
         {

@@ -43,7 +43,8 @@ internal sealed class PubSubClients(RedisCluster cluster) : IRedisWorkload
     private IEnumerable<string> ViolationsOf(Subscription subscription)
     {
         var name = $"the subscription to {subscription.Channel} of {subscription.Confirmed}";
-        var (published, owed) = (new Ledger(name), new Ledger(name));
+        var published = new Ledger(name);
+        var owed = new Ledger(name);
         foreach (var message in _messages.Where(message => message.Channel == subscription.Channel))
         {
             var isOwed = subscription.HasUnsubscribed && message.Sent >= subscription.Confirmed
@@ -64,7 +65,8 @@ internal sealed class PubSubClients(RedisCluster cluster) : IRedisWorkload
     /// <summary>Subscribes to a new channel, and publishes there as soon as that is confirmed.</summary>
     private async Task ListenBriefly(RedisConnection subscriber)
     {
-        var (channel, prefix) = ($"channel{++Operations}.", Prefixes[cluster.World.Random.Next(Prefixes.Length)]);
+        var channel = $"channel{++Operations}.";
+        var prefix = Prefixes[cluster.World.Random.Next(Prefixes.Length)];
         var publisher = await cluster.Connect();
         await Listen(subscriber, prefix, channel, async () =>
         {
@@ -89,7 +91,8 @@ internal sealed class PubSubClients(RedisCluster cluster) : IRedisWorkload
         var confirmation = await subscriber.Ask($"{prefix}SUBSCRIBE {channel}{(prefix == "P" ? "*" : "")}");
         if (cluster.ResultOf(confirmation, sent) != RequestResult.Done) return;
         if (IsMessage(confirmation)) throw cluster.World.Failed($"{confirmation} has arrived outside a subscription");
-        var (confirmed, received) = (cluster.World.Now, new List<string>());
+        var confirmed = cluster.World.Now;
+        var received = new List<string>();
         var reading = Read();
         await await Task.WhenAny(reading, meanwhile());
         subscriber.Send($"{prefix}UNSUBSCRIBE");

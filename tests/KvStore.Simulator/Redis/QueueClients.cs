@@ -54,20 +54,23 @@ internal sealed class QueueClients(RedisCluster cluster, string bucket, QueueKin
 
     private async Task Produce(RedisConnection connection)
     {
-        var (job, sent) = (++Operations, cluster.World.Now);
+        var job = ++Operations;
+        var sent = cluster.World.Now;
         _jobs.Add($"job{job}", cluster.ResultOf(await connection.Ask(kind.Push(job)), sent), connection);
         await cluster.Think(cluster.World.Random.Chance(0.5) ? 0 : 1500);
     }
 
     private Task Work(Task until, int seconds) => cluster.Repeat(until, bucket, async connection =>
     {
-        var (sent, taking) = (cluster.World.Now, connection.Ask(kind.Take(seconds)));
+        var sent = cluster.World.Now;
+        var taking = connection.Ask(kind.Take(seconds));
         if (seconds == 0 && await Task.WhenAny(taking, until) != taking)
         {
             connection.Close();
             if (await taking == RedisReply.Closed) return;
         }
-        var (reply, waited) = (await taking, cluster.World.Now - sent);
+        var reply = await taking;
+        var waited = cluster.World.Now - sent;
         var result = cluster.ResultOf(reply, sent);
         if (result == RequestResult.Unknown) _lostReplies++;
         else if (result == RequestResult.NotDone) _violations.Add($"gave up: {kind.Name} in {bucket} returned {reply}");

@@ -21,7 +21,8 @@ internal sealed class RedisConnection : IPipelinePort
 
     public RedisConnection(World world, SimulatedSocket socket)
     {
-        (_world, _socket) = (world, socket);
+        _world = world;
+        _socket = socket;
         _ = ReadUntilClosed();
     }
 

@@ -33,7 +33,10 @@ internal sealed class SimulatedListener : PipeScheduler, IWorkQueue
 
     public SimulatedListener(World world, SimulatedProcess process, KvNode node)
     {
-        (_world, _process, _node, Random) = (world, process, node, process.Random.Fork("listener"));
+        _world = world;
+        _process = process;
+        _node = node;
+        Random = process.Random.Fork("listener");
         var runtime = new ListenerRuntime(
             new SimulatedTime(process), () => process.Monotonic, new Random(Random.Next(int.MaxValue)));
         Spaces = KeySpaces.ForRedis(node, Metrics, this, runtime);

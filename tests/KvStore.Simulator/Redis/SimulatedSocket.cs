@@ -25,9 +25,13 @@ internal sealed class SimulatedSocket : DefaultConnectionContext, IDuplexPipe, I
     {
         var options = new PipeOptions(
             readerScheduler: PipeScheduler.Inline, writerScheduler: listener, useSynchronizationContext: false);
-        (_input, _output) = (new Pipe(options), new Pipe(options));
-        (Listener, Transport, RemoteEndPoint) = (listener, this, new IPEndPoint(IPAddress.Loopback, 1));
-        (ConnectionClosed, ConnectionClosedRequested) = (_closed.Token, _closing.Token);
+        _input = new Pipe(options);
+        _output = new Pipe(options);
+        Listener = listener;
+        Transport = this;
+        RemoteEndPoint = new IPEndPoint(IPAddress.Loopback, 1);
+        ConnectionClosed = _closed.Token;
+        ConnectionClosedRequested = _closing.Token;
         Features.Set<IConnectionLifetimeNotificationFeature>(this);
     }
 

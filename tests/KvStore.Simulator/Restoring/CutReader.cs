@@ -26,7 +26,8 @@ internal static class CutReader
         using var saved = CutReplay.Run(folder, ChosenCut.Of(folder, folder.ReadCatalog(), time), options, CancellationToken.None)
             .GetAwaiter().GetResult();
         using var backup = new MergedBackup(saved, Everything, time.ToUnixTimeMilliseconds());
-        var (survey, parts) = (new BackupSurvey(backup, Everything), new List<BackupPart>());
+        var survey = new BackupSurvey(backup, Everything);
+        var parts = new List<BackupPart>();
         foreach (var part in Everything.PartsOf(saved.Manifest.Ring))
         {
             var before = RecordsIn(survey);
@@ -86,7 +87,8 @@ internal static class CutReader
 
     private static void AddJournal(RestoredBooks books, List<(Key Key, Row Row)> saved, JournalLayout layout, DateTimeOffset time)
     {
-        var (repair, words) = (new JournalRepair(), new Dictionary<(Key, long), string>());
+        var repair = new JournalRepair();
+        var words = new Dictionary<(Key, long), string>();
         foreach (var (key, row) in saved) repair.Survey(key, row);
         List<(Key Key, SortedRow Row)> rows =
         [
@@ -97,7 +99,8 @@ internal static class CutReader
         foreach (var (key, row) in rows)
         {
             if (JournalKeys.SliceNumberOf(key) is null || row.SortKey[0] != JournalKeys.EventArea) continue;
-            var (id, number) = (JournalKeys.IdOf(row.SortKey), JournalKeys.NumberOf(row.SortKey));
+            var id = JournalKeys.IdOf(row.SortKey);
+            var number = JournalKeys.NumberOf(row.SortKey);
             if (!IsPosted(id)) continue;
             words[(id, number)] = WordIn(JournalEvent.Decode(number, row.Value, out _));
             books.Add(RestoredBooks.Journal, TextOf(id.Memory), words[(id, number)], "1");

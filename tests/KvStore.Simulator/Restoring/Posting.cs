@@ -24,7 +24,11 @@ internal sealed record Posting(string Book, string Id, (string Account, int Amou
         $"'Key':{{'pk':{{'S':'{leg.Account}'}},'sk':{{'N':'0'}}}},'UpdateExpression':'ADD n :n, {Id} :n SET g = :g, l = :g',"
         + $"'ExpressionAttributeValues':{{':n':{{'N':'{leg.Amount}'}},':g':{{'S':'{Id}'}}}}");
 
-    public void End(RequestResult result, DateTimeOffset now) => (Result, Ended) = (result, now);
+    public void End(RequestResult result, DateTimeOffset now)
+    {
+        Result = result;
+        Ended = now;
+    }
 
     public override string ToString() =>
         $"{Id} in {Book} {string.Join(' ', Legs)}, sent at {Sent:mm:ss.fff}, {Result} at {Ended:mm:ss.fff}";

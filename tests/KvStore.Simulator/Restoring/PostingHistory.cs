@@ -21,7 +21,8 @@ internal sealed class PostingHistory(Func<DateTimeOffset> clock)
     /// <param name="draw">Returns a random number below its argument.</param>
     public static (string, int)[] Transfer(int accounts, Func<int, int> draw)
     {
-        var (from, amount) = (draw(accounts), 1 + draw(999));
+        var from = draw(accounts);
+        var amount = 1 + draw(999);
         return [($"a{from}", -amount), ($"a{(from + 1 + draw(accounts - 1)) % accounts}", amount)];
     }
 

@@ -36,7 +36,8 @@ internal static class RecoveryScenarios
 
     private static async Task KillsAndJoin(World world, SimulatedCluster cluster)
     {
-        var (wrong, error) = (world.Random.Next(3), TimeSpan.FromHours(world.Random.Chance(0.5) ? 1 : -1));
+        var wrong = world.Random.Next(3);
+        var error = TimeSpan.FromHours(world.Random.Chance(0.5) ? 1 : -1);
         await Pause();
         cluster.Machine(wrong).ClockOffset += error;
         await Pause();

@@ -47,7 +47,9 @@ internal sealed class RecoverySimulation
             ReplicaOptions = new() { IngestedFromKeys = 1 },
             OnProcessStarted = process => SimulatedSockets.Install(world, process),
         };
-        (_world, _backup, _history) = (world, new SimulatedBackup(world, _cluster), new PostingHistory(() => Now));
+        _world = world;
+        _backup = new SimulatedBackup(world, _cluster);
+        _history = new PostingHistory(() => Now);
     }
 
     private DateTimeOffset Now => World.Epoch + _world.Now;
@@ -80,7 +82,8 @@ internal sealed class RecoverySimulation
         var clients = new PostingClients(new RedisCluster(_world, _cluster), _history);
         await clients.WriteAndFlush();
         _moments.Add(_history.Flushes[0].Began - (1.1 * RestoreChecker.Tolerance));
-        var (began, faults) = (Now, scenario.Faults(_world, _cluster));
+        var began = Now;
+        var faults = scenario.Faults(_world, _cluster);
         await Task.WhenAll(faults, clients.Run(faults));
         // One moment in each equal share of the time, so that all differ.
         var share = (Now - began) / (scenario.Cuts - 1);

@@ -39,7 +39,8 @@ internal sealed class RestoredBooks
             .GroupBy(one => (one.Key.Book, one.Key.Account), one => one.Key.Field == Balance ? one.Value : -one.Value);
         foreach (var account in accounts.Where(account => account.Sum() != 0))
             yield return $"wrong balance: that of {account.Key} is {account.Sum()} above its entries";
-        var (events, tagged) = (Fields.Keys.Where(key => key.Book == Journal).ToList(), Tagged.ConvertAll(one => one.Id));
+        var events = Fields.Keys.Where(key => key.Book == Journal).ToList();
+        var tagged = Tagged.ConvertAll(one => one.Id);
         if (tagged.Count != events.Count || !events.GroupBy(key => key.Account, key => key.Field).All(IsTaggedInOrder))
             yield return $"wrong tag: its {tagged.Count} entries are not the {events.Count} events in their order";
         if (Projection is not null && !Tagged.Exists(one => $"{one.Offset}:{one.Id}" == Projection))

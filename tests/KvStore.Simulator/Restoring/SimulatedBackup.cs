@@ -59,7 +59,8 @@ internal sealed class SimulatedBackup(World world, SimulatedCluster cluster)
     private async Task<NodeCheckpoints> Call(NodeId node)
     {
         await world.Delay(world.Random.Between(TimeSpan.Zero, Second / 50));
-        return IndexOf(node) is >= 0 and var index
+        var index = IndexOf(node);
+        return index >= 0
             ? cluster.Node(index)!.OpenCheckpoints(new SimulatedTime(cluster.Machine(index).Process), cluster.Files(index))!
             : throw new NodeUnavailableException("It is down.");
     }

@@ -16,8 +16,12 @@ internal sealed class SimulatedQueue : IMessageQueue, IUnboundedDequeBasedMessag
     private readonly SimulatedProcess _process;
     private ulong _draws;
 
-    internal SimulatedQueue(string path, SimulatedProcess process) =>
-        (Path, _process, _draws) = (path, process, process.Identify(path));
+    internal SimulatedQueue(string path, SimulatedProcess process)
+    {
+        Path = path;
+        _process = process;
+        _draws = process.Identify(path);
+    }
 
     /// <summary>The path of the actor.</summary>
     public string Path { get; }

@@ -305,7 +305,8 @@ internal sealed record Scenario(string Name, string Description, int Nodes, Func
     private static async Task Emptyings(World world, SimulatedCluster cluster)
     {
         var victim = world.Random.Next(cluster.Count);
-        var (stale, current) = ((victim + 1) % cluster.Count, (victim + 2) % cluster.Count);
+        var stale = (victim + 1) % cluster.Count;
+        var current = (victim + 2) % cluster.Count;
         cluster.Isolate(stale);
         for (var round = 0; round < 3; round++)
         {
@@ -429,7 +430,8 @@ internal sealed record Scenario(string Name, string Description, int Nodes, Func
     {
         for (var round = 0; round < 3; round++)
         {
-            var (first, second) = (world.Random.Next(cluster.Count), world.Random.Next(cluster.Count));
+            var first = world.Random.Next(cluster.Count);
+            var second = world.Random.Next(cluster.Count);
             cluster.Crash(first, DrawKind(world));
             if (second != first) cluster.Isolate(second);
             await world.Delay(world.Random.Between(TimeSpan.FromSeconds(2), TimeSpan.FromSeconds(8)));

@@ -45,7 +45,8 @@ internal sealed class SiteFaults(World world, SiteCluster sites, SiteLoad load)
 
     private async Task BeginChange()
     {
-        var (site, members) = (AnySite(), Cluster.Count);
+        var site = AnySite();
+        var members = Cluster.Count;
         switch (world.Random.Next(5))
         {
             case 0:
@@ -74,7 +75,8 @@ internal sealed class SiteFaults(World world, SiteCluster sites, SiteLoad load)
 
     private async Task Interrupt(string site, Func<string, TimeSpan, bool> hasProgressed)
     {
-        var (isCut, nodes) = (world.Random.Chance(0.5), sites.In(site).Intersect(sites.Serving).ToList());
+        var isCut = world.Random.Chance(0.5);
+        var nodes = sites.In(site).Intersect(sites.Serving).ToList();
         Note($"{site} is {(isCut ? "cut off" : "killed")}");
         if (isCut) sites.Cut(site);
         else sites.Kill(site, world.Random.Chance(0.5) ? CrashKind.Reset : CrashKind.Silent);

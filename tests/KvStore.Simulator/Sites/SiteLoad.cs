@@ -61,7 +61,9 @@ internal sealed class SiteLoad(World world, SimulatedCluster cluster)
     /// <summary>Reads every key through a node. An acknowledged write must be applied once, and a refused one never.</summary>
     public async Task<List<string>> Check(int node)
     {
-        var (ledger, found, violations) = (new Ledger("the load"), new List<string>(), new List<string>());
+        var ledger = new Ledger("the load");
+        var found = new List<string>();
+        var violations = new List<string>();
         foreach (var writes in _ended.Where(request => request.IsWrite).Chunk(64)) await Task.WhenAll(writes.Select(Read));
         return violations.Count > 0 ? violations : [.. ledger.Check(found)];
 
@@ -85,7 +87,8 @@ internal sealed class SiteLoad(World world, SimulatedCluster cluster)
 
     private async Task<SiteRequest> Send(SiteRequestKind kind, int node)
     {
-        var (key, sent) = (KeyFor(kind), world.Now);
+        var key = KeyFor(kind);
+        var sent = world.Now;
         var (result, reply) = await (kind switch
         {
             SiteRequestKind.PutItem => PutItem(node, key),

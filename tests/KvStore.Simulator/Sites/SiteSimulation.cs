@@ -113,7 +113,8 @@ internal sealed class SiteSimulation
 
     private async Task Check(Application reader)
     {
-        var (settled, via) = (_world.Now, _sites.Serving[0]);
+        var settled = _world.Now;
+        var via = _sites.Serving[0];
         // The checks overlap, because an idle cluster also takes steps.
         var load = _load.Check(via);
         var others = Task.WhenAll([_tables.Check(), .. _workloads.Select(workload => workload.Check(reader))]);

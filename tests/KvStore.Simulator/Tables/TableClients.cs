@@ -72,7 +72,8 @@ internal sealed class TableClients(World world, SimulatedCluster cluster)
         if (counts.Table.Items != items.Count) _violations.Add($"{items.Count} items are counted as {counts.Table.Items}");
         foreach (var index in table.Indexes)
         {
-            var (expected, found) = (EntriesOf(index, items), Sorted(await _session.Until(one => one.Scan(index))));
+            var expected = EntriesOf(index, items);
+            var found = Sorted(await _session.Until(one => one.Scan(index)));
             _violations.AddRange(expected.Except(found).Select(entry => $"index {index.Name} lacks {entry}"));
             _violations.AddRange(found.Except(expected).Select(entry => $"index {index.Name} has the extra entry {entry}"));
             if (counts.Of(index).Items != expected.Length) _violations.Add($"index {index.Name} has a wrong count");
@@ -113,7 +114,8 @@ internal sealed class TableClients(World world, SimulatedCluster cluster)
 
     private async Task Count()
     {
-        var (key, sent) = ($"counter{world.Random.Next(Counters)}", world.Now);
+        var key = $"counter{world.Random.Next(Counters)}";
+        var sent = world.Now;
         long? seen = null;
         if (world.Random.Chance(0.6))
         {

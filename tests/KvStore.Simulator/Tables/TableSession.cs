@@ -22,7 +22,8 @@ internal sealed class TableSession(World world, SimulatedCluster cluster)
         if (cluster.Coordinator(index) is null || cluster.Node(index) is not { } node) return (RequestResult.NotDone, default);
         if (!_services.TryGetValue(node, out var service)) _services[node] = service = node.OpenTables(index % 2 == 0);
         using var observed = RequestObserver.Begin();
-        var (reply, until) = (request(new TableRequests(service, table)), world.Now + MaxWait);
+        var reply = request(new TableRequests(service, table));
+        var until = world.Now + MaxWait;
         // A node that has crashed never replies.
         while (!reply.IsCompleted && world.Now < until && cluster.Node(index) == node)
             await Task.WhenAny(reply, world.Delay(5 * Pause));

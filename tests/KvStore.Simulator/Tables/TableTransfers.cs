@@ -23,9 +23,12 @@ internal sealed class TableTransfers(World world, TableSession session)
 
     public Task Transfer()
     {
-        var (from, amount, token) = (world.Random.Next(Accounts.Length), 1 + world.Random.Next(1000), $"t{++_transfers}");
+        var from = world.Random.Next(Accounts.Length);
+        var amount = 1 + world.Random.Next(1000);
+        var token = $"t{++_transfers}";
         var to = (from + 1 + world.Random.Next(Accounts.Length - 1)) % Accounts.Length;
-        (_balances[from], _balances[to]) = (_balances[from] - amount, _balances[to] + amount);
+        _balances[from] -= amount;
+        _balances[to] += amount;
         return session.Until(
             table => UnlessConflict(table.Transact(token, table.Add(Accounts[from], -amount), table.Add(Accounts[to], amount))),
             capacities => capacities is not null, Table);

@@ -35,7 +35,9 @@ internal sealed class PoolQueue
     /// <summary>Runs work items, in the pool's order, until none is left.</summary>
     public void Drain()
     {
-        for (var (thread, missedSteal) = (Thread.CurrentThread, false); ;)
+        var thread = Thread.CurrentThread;
+        var missedSteal = false;
+        while (true)
         {
             ResetThreadPoolThread(null, thread);
             if (Dequeue(_queue, _locals, ref missedSteal) is not { } item) return;

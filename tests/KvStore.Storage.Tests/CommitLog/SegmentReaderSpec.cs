@@ -225,7 +225,8 @@ public class SegmentReaderSpec
                 writer.Sync();
             writer.AppendOne(new SequenceNumber(3), ValueKind.Put, "c"u8, "3"u8);
         });
-        (second, third) = (secondAt, thirdAt);
+        second = secondAt;
+        third = thirdAt;
         return segment;
     }
 

@@ -10,7 +10,9 @@ public class WriteBurstSpec
     [InlineData(128 << 10, false)]
     public void A_burst_stays_in_level_0_until_it_ends_or_has_the_size_of_level_1(long levelBytes, bool stays)
     {
-        var (scheduler, random, model) = (new ManualScheduler(), new Random(1), new Dictionary<int, byte[]?>());
+        var scheduler = new ManualScheduler();
+        var random = new Random(1);
+        var model = new Dictionary<int, byte[]?>();
         var options = new EngineOptions
         {
             FileSystem = new MemoryFileSystem(), Scheduler = () => scheduler, ReserveBytes = 0, Durability = Durability.None,

@@ -70,7 +70,8 @@ public class CrashPointSpec
     private static int CrashEverywhere(Durability durability, params Step[] steps)
     {
         // The points before the last step are those of a shorter workload, which has checked them.
-        (int done, int shared) = (0, 0);
+        int done = 0;
+        int shared = 0;
         var crashes = new List<(MemoryFileSystem Files, SequenceNumber MustSurvive)>();
         using var workload = new SmallWorkload(durability, watched => watched.Faulty.Done = call =>
         {

@@ -92,7 +92,8 @@ public sealed class IngestionSpec : IDisposable
         using (TableIngestion table = Written())
             Assert.True(table.TryCommit(Notice, new WriteBatch().Put("before"u8, "1"u8)));
         _watched.Done = null;
-        var (count, wasNamed) = (0, false);
+        var count = 0;
+        var wasNamed = false;
         foreach (MemoryFileSystem image in images)
         {
             using LsmStore store = LsmStore.Open("/store", SmallWorkload.Options(image, new ManualScheduler()));

@@ -45,7 +45,8 @@ public sealed class PaceSpec
     [InlineData(2, false)]
     public void A_compaction_yields_unless_writers_would_soon_be_slowed_down(int slowdownTrigger, bool yields)
     {
-        var (scheduler, delays) = (new ManualScheduler(), 0);
+        var scheduler = new ManualScheduler();
+        var delays = 0;
         using LsmStore store = LsmStore.Open("/store", SmallWorkload.Options(new MemoryFileSystem(), scheduler) with
         {
             Level0CompactionTrigger = 2, Level0SlowdownTrigger = slowdownTrigger, Level0LimitTrigger = 101,

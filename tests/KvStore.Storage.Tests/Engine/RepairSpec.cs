@@ -51,7 +51,9 @@ public sealed class RepairSpec : IDisposable
     {
         PutAll(1);
         _store.Flush();
-        (string[] intact, MemoryFileSystem files, string path) = (ReadAll(), _files.Clone(), Paths(".sst").Single());
+        string[] intact = ReadAll();
+        MemoryFileSystem files = _files.Clone();
+        string path = Paths(".sst").Single();
         long dataBytes;
         using (var table = Storage.Tables.TableReader.Open(files, path, NumberOf(path), null))
             dataBytes = table.Properties.DataSize;
@@ -197,7 +199,8 @@ public sealed class RepairSpec : IDisposable
     private void Reopen(MemoryFileSystem files)
     {
         _store.Dispose();
-        (_files, _scheduler) = (files, new ManualScheduler());
+        _files = files;
+        _scheduler = new ManualScheduler();
         _store = Open();
     }
 

@@ -120,7 +120,8 @@ public sealed class FileSystemSpec : IDisposable
     [MemberData(nameof(Kinds))]
     public void Shared_locks_exclude_only_the_exclusive_one_and_no_lock_excludes_a_reader(string kind)
     {
-        (IFileSystem files, string path) = (Files(kind), $"{_directory}/a");
+        IFileSystem files = Files(kind);
+        string path = $"{_directory}/a";
         using (IWritableFile file = files.Create(path))
             file.Append("a"u8);
         using IRandomAccessFile reader = files.OpenRead(path);

@@ -32,20 +32,25 @@ public sealed class GeneratedStatementsSpec
     [Fact]
     public void The_pages_of_a_select_have_the_items_of_the_same_filter_once_and_in_order()
     {
-        var (random, found) = (new RandomValues(seed: 1), 0);
+        var random = new RandomValues(seed: 1);
+        var found = 0;
         for (var round = 0; round < RandomValues.Rounds / 4; round++)
         {
-            var (conditions, isKeyed) = (new RandomConditions(random), random.Random.Next(4) > 0);
+            var conditions = new RandomConditions(random);
+            var isKeyed = random.Random.Next(4) > 0;
             var (partiQL, classic) = isKeyed ? conditions.Keyed() : conditions.Any(3);
             var (source, sortKey) = random.OneOf(("things", "sk"), ("things.local", "lk"));
-            var (partitionSign, sortSign) = (random.OneOf(1, -1), random.OneOf(1, -1));
+            var partitionSign = random.OneOf(1, -1);
+            var sortSign = random.OneOf(1, -1);
             var order = isKeyed ? $" ORDER BY pk {Direction(partitionSign)}, {sortKey} {Direction(sortSign)}" : "";
             var values = conditions.Values is "{}" ? "null" : conditions.Values;
             var filter = Parse(ScanRequest.Parse, $"'FilterExpression':'{classic}','ExpressionAttributeValues':{values}").Filter!;
             var expected = Items.Where(item => filter.Matches(item) && Value(item, sortKey) is not null).ToList();
-            expected.Sort((one, other) => Compare(one, other, "pk") is not 0 and var first
-                ? partitionSign * first
-                : sortSign * Compare(one, other, sortKey));
+            expected.Sort((one, other) =>
+            {
+                var byPartition = Compare(one, other, "pk");
+                return byPartition != 0 ? partitionSign * byPartition : sortSign * Compare(one, other, sortKey);
+            });
 
             var statement = $"SELECT * FROM {source} WHERE {partiQL}{order}";
             var actual = ReadAll(statement, limit: random.OneOf(1, 2, 5, 100));
@@ -62,7 +67,8 @@ public sealed class GeneratedStatementsSpec
     [Fact]
     public void A_damaged_statement_runs_or_is_refused_as_invalid()
     {
-        var (random, ran) = (new RandomValues(seed: 2), 0);
+        var random = new RandomValues(seed: 2);
+        var ran = 0;
         string[] words = [.. Valid.SelectMany(text => text.Split(' ')), "'", "\"", "''", "--", "/*", "\0", "😀", "1e", "1e999"];
         for (var round = 0; round < RandomValues.Rounds; round++)
         {
@@ -82,7 +88,8 @@ public sealed class GeneratedStatementsSpec
     [Fact]
     public void A_damaged_token_continues_or_is_refused_as_invalid()
     {
-        var (random, ran) = (new RandomValues(seed: 3), 0);
+        var random = new RandomValues(seed: 3);
+        var ran = 0;
         for (var round = 0; round < RandomValues.Rounds / 4; round++)
         {
             var statement = random.OneOf(Valid[0], Valid[1], "SELECT * FROM things.local");
@@ -102,7 +109,9 @@ public sealed class GeneratedStatementsSpec
 
     private static List<Item> ReadAll(string statement, int limit)
     {
-        var (request, items, start) = (Request(statement), new List<Item>(), default(Item));
+        var request = Request(statement);
+        var items = new List<Item>();
+        var start = default(Item);
         do
         {
             var page = Read((SelectStatement)request.Statement, Items, limit, start);

@@ -30,7 +30,8 @@ internal sealed class RandomConditions(RandomValues random)
     {
         if (depth > 0 && random.Random.Next(4) > 0) return Join(random.OneOf("AND", "OR"), Any(depth - 1), Any(depth - 1));
         var attribute = random.OneOf("pk", "sk", "sk", "lk", "lk", "n");
-        var (low, high) = (random.Random.Next(Domains[attribute].Length), random.Random.Next(Domains[attribute].Length));
+        var low = random.Random.Next(Domains[attribute].Length);
+        var high = random.Random.Next(Domains[attribute].Length);
         return random.Random.Next(10) switch
         {
             0 => In(attribute),

@@ -43,7 +43,8 @@ internal static class TestStatements
 
     private static Page Read(PagedRequest request, IReadOnlyList<Item> items)
     {
-        var (query, scan) = ((request as QueryRequest)?.Check(Table), (request as ScanRequest)?.Check(Table));
+        var query = (request as QueryRequest)?.Check(Table);
+        var scan = (request as ScanRequest)?.Check(Table);
         var range = query?.Range ?? RowRange.All with { Begin = scan!.Start is { } start ? [.. start.Key, 0] : [] };
         var index = query?.Index ?? scan?.Index;
         var rows = items.Where(item => index is null || index.Key.KeyOf(item) is not null)

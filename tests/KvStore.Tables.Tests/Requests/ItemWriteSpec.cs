@@ -94,7 +94,9 @@ public sealed class ItemWriteSpec
             'ReturnValues':'UPDATED_NEW',
             'ExpressionAttributeValues':{':n':{'N':'-1.5'},':s':{'NS':['1','2']}}
             """));
-        var (item, random, applied) = (ItemWith(List + ",'m':{'M':{}},'s':{'NS':['2','3']}"), new Random(1), 0);
+        var item = ItemWith(List + ",'m':{'M':{}},'s':{'NS':['2','3']}");
+        var random = new Random(1);
+        var applied = 0;
         for (var i = 0; i < RandomValues.Rounds; i++)
         {
             var damaged = encoded.ToArray();

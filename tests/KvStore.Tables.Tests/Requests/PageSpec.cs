@@ -9,7 +9,8 @@ public sealed class PageSpec
     [Fact]
     public void A_page_ends_after_1_MB_although_its_filter_matches_nothing()
     {
-        var (builder, item) = (new PageBuilder(Selection("'FilterExpression':'attribute_exists(b)'")), Large());
+        var builder = new PageBuilder(Selection("'FilterExpression':'attribute_exists(b)'"));
+        var item = Large();
         while (!builder.IsFull) builder.Add(item);
         var page = builder.Build();
         Assert.Equal((0, 11), (page.Count, page.ScannedCount));
@@ -31,7 +32,8 @@ public sealed class PageSpec
     [InlineData(100, 11)]
     public void The_parts_of_a_page_share_its_limits(int limit, int rows)
     {
-        var (selection, page) = (Selection($"'Limit':{limit},'ProjectionExpression':'pk'"), Page.Empty);
+        var selection = Selection($"'Limit':{limit},'ProjectionExpression':'pk'");
+        var page = Page.Empty;
         while (page.LastEvaluatedKey is null)
         {
             var builder = new PageBuilder(selection.After(page));
@@ -51,7 +53,8 @@ public sealed class PageSpec
     [InlineData("'Select':'ALL_ATTRIBUTES'", true, "{" + Key + ",'lk':{'S':'l'},'a':{'N':'1'}}")]
     public void A_local_index_fetches_the_attributes_that_it_does_not_project(string members, bool fetches, string expected)
     {
-        var (selection, item) = (Selection("'IndexName':'local'," + members), ItemWith("'lk':{'S':'l'},'a':{'N':'1'}"));
+        var selection = Selection("'IndexName':'local'," + members);
+        var item = ItemWith("'lk':{'S':'l'},'a':{'N':'1'}");
         Assert.Equal(fetches, selection.FetchesItems);
         var builder = new PageBuilder(selection);
         builder.Add(Table.Indexes[0].EntryOf(item, Table.Key)!.Value.Attributes, fetches ? item : null);

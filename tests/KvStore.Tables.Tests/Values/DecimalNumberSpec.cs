@@ -34,10 +34,13 @@ public sealed class DecimalNumberSpec
     [Fact]
     public void A_sum_is_exact_or_refused()
     {
-        var (values, exact) = (new RandomValues(3), 0);
+        var values = new RandomValues(3);
+        var exact = 0;
         for (var i = 0; i < Rounds; i++)
         {
-            var (a, b, subtract) = (values.ScaledNumber(), values.ScaledNumber(), values.OneOf(true, false));
+            var a = values.ScaledNumber();
+            var b = values.ScaledNumber();
+            var subtract = values.OneOf(true, false);
             var sum = subtract ? a - b : a + b;
             var digits = $"{BigInteger.Abs(sum)}";
             if (sum.IsZero || (digits.TrimEnd('0').Length <= 38 && digits.Length - 1 - Scale is >= -130 and <= 125))

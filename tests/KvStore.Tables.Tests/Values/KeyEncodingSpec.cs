@@ -11,7 +11,10 @@ public sealed class KeyEncodingSpec
     {
         for (var i = 0; i < 10 * RandomValues.Rounds; i++)
         {
-            var (a, b, tableKeyOfA, tableKeyOfB) = (Key(), Key(), Key(), Key());
+            var a = Key();
+            var b = Key();
+            var tableKeyOfA = Key();
+            var tableKeyOfB = Key();
             var order = Math.Sign(Encode(a, tableKeyOfA, inIndex).AsSpan().SequenceCompareTo(Encode(b, tableKeyOfB, inIndex)));
             Assert.Equal(a == b && (!inIndex || tableKeyOfA == tableKeyOfB), order == 0);
             if (a != b && SamePartition(a, b)) Assert.Equal(Math.Sign(a.Sort.Span.SequenceCompareTo(b.Sort.Span)), order);
@@ -25,7 +28,8 @@ public sealed class KeyEncodingSpec
     {
         for (var i = 0; i < 10 * RandomValues.Rounds; i++)
         {
-            var (key, probe) = (Key(), Key());
+            var key = Key();
+            var probe = Key();
             var encoded = Encode(key, Key(), inIndex);
             Assert.Equal(key == probe, KeyEncoding.EqualTo(probe, inIndex).Contains(encoded));
             Assert.Equal(

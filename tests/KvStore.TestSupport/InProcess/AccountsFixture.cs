@@ -98,8 +98,9 @@ public class AccountsFixture : NodeFixture
     {
         var configuration = Configuration();
         var reader = configuration.NewReader();
-        var (settings, listeners, tls) =
-            (NodeSettings.Read(reader).Under(Folder), ListenerSettings.Read(reader), TlsSettings.Read(reader, Folder));
+        var settings = NodeSettings.Read(reader).Under(Folder);
+        var listeners = ListenerSettings.Read(reader);
+        var tls = TlsSettings.Read(reader, Folder);
         reader.ThrowIfAny();
         var system = NewSystem(
             settings.Cluster.Name, configuration.Settings,

@@ -44,7 +44,8 @@ public class ClusterFixture : IAsyncLifetime
     private Task<KvTestCluster> StartNodes(int nodes) =>
         KvTestCluster.StartAsync(nodes, HangGuard.ClientOptions, (defaults, network) =>
         {
-            var port = defaults.GetInt(PortSetting) is > 0 and var known ? known : FreePorts.Next();
+            var known = defaults.GetInt(PortSetting);
+            var port = known > 0 ? known : FreePorts.Next();
             return NewSystem($"{PortSetting} = {port}", defaults, network);
         });
 }

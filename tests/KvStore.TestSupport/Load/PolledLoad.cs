@@ -18,7 +18,8 @@ internal static class PolledLoad
         using var epoll = new Epoll(sockets.Count);
         for (var i = 0; i < sockets.Count; i++) epoll.Add(sockets[i], i);
         var timeout = (int)Waiting.HangGuard.TotalMilliseconds;
-        var (clock, busy) = (Stopwatch.StartNew(), Enumerable.Range(0, sockets.Count).Count(sendNext));
+        var clock = Stopwatch.StartNew();
+        var busy = Enumerable.Range(0, sockets.Count).Count(sendNext);
         while (busy > 0)
         {
             var ready = epoll.Wait(timeout);

@@ -57,7 +57,11 @@ internal sealed class PartitionProxy : IDisposable
     /// </summary>
     public void DelayNext(int from, int to, TimeSpan by)
     {
-        lock (_lock) (_late, _isLateOver) = ((from, to, by), false);
+        lock (_lock)
+        {
+            _late = (from, to, by);
+            _isLateOver = false;
+        }
     }
 
     /// <summary>Heals every cut.</summary>
@@ -132,8 +136,10 @@ internal sealed class PartitionProxy : IDisposable
     {
         using var clock = lateness > TimeSpan.Zero ? new PeriodicTimer(lateness) : null;
         var buffer = new byte[64 * 1024];
-        while (await from.ReadAsync(buffer, _end.Token) is > 0 and var count)
+        while (true)
         {
+            var count = await from.ReadAsync(buffer, _end.Token);
+            if (count == 0) break;
             await IsWhole(connection);
             if (clock is not null) await clock.WaitForNextTickAsync(_end.Token);
             await to.WriteAsync(buffer.AsMemory(0, count), _end.Token);

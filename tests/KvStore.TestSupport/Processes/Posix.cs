@@ -13,7 +13,12 @@ internal static partial class Posix
 
     public static void SleepUntil(Stopwatch clock, double seconds)
     {
-        while (seconds - clock.Elapsed.TotalSeconds is > 0 and var left) _ = Sleep((uint)Math.Ceiling(Math.Min(left, 0.5) * 1e6));
+        while (true)
+        {
+            var left = seconds - clock.Elapsed.TotalSeconds;
+            if (left <= 0) break;
+            _ = Sleep((uint)Math.Ceiling(Math.Min(left, 0.5) * 1e6));
+        }
     }
 
     [LibraryImport("libc", EntryPoint = "kill")]

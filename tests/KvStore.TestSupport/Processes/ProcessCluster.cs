@@ -17,7 +17,8 @@ internal abstract class ProcessCluster : IAsyncDisposable, IDisposable
     /// <param name="parentFolder">Null for the system's temporary folder.</param>
     protected ProcessCluster(int size, int portOffset, string? parentFolder = null)
     {
-        (Size, PortOffset) = (size, portOffset);
+        Size = size;
+        PortOffset = portOffset;
         Folder = parentFolder is null
             ? Directory.CreateTempSubdirectory("kv-test-").FullName
             : Directory.CreateDirectory(Path.Combine(parentFolder, $"cluster-{Guid.NewGuid():N}")).FullName;

@@ -87,7 +87,7 @@ internal sealed class GeneratedStreamCommands(Random random, string tag, bool is
         // With MAXLEN and ACKED, Redis stops at the end of one of its nodes.
         "q" => Word("p") is var policy && isLarge && policy is "ACKED" or "acked" ? "DELREF" : policy,
         // For a consumer with an empty name, the time 0 becomes 1 here.
-        "w" => Word("c") is not "0" and var time ? time : "1",
+        "w" => Word("c") switch { "0" => "1", var time => time },
         "a" => isLarge ? "=" : "~",
         "t" => Pick(["0", "0", "0", "-1", "300000", "x"]),
         _ => form,

@@ -27,7 +27,8 @@ internal sealed record RedisReply(char Type, string? Text, IReadOnlyList<RedisRe
 
     private static RedisReply Take(ref ReadOnlySpan<byte> input)
     {
-        var (type, token) = ((char)input[0], RespToken.Parse(input));
+        var type = (char)input[0];
+        var token = RespToken.Parse(input);
         var text = token.TextStart > 0 ? Encoding.Latin1.GetString(input[token.Text]) : null;
         input = input[token.Length..];
         RedisReply[] items = token.Items > 0 ? new RedisReply[token.Items] : [];

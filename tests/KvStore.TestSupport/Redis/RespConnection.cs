@@ -144,7 +144,9 @@ internal sealed class RespConnection : IDisposable
             _missing += token.Items - 1;
         }
         reply = _input.AsMemory(_start, _scanned);
-        (_start, _scanned, _missing) = (_start + _scanned, 0, 1);
+        _start += _scanned;
+        _scanned = 0;
+        _missing = 1;
         return true;
     }
 
@@ -235,7 +237,8 @@ internal sealed class RespConnection : IDisposable
     {
         if (_end == _input.Length) Array.Resize(ref _input, 2 * _input.Length);
         if (_start > 0) _input.AsSpan(_start.._end).CopyTo(_input);
-        (_start, _end) = (0, _end - _start);
+        _end -= _start;
+        _start = 0;
         return _input.AsMemory(_end);
     }
 

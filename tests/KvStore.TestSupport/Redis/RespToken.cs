@@ -23,7 +23,11 @@ internal readonly record struct RespToken(int Length, int TextStart, int Items)
         token = (char)input[0] switch
         {
             '+' or '-' or ':' or ',' or '#' or '(' => new(line, 1, 0),
-            '$' or '=' => CountIn(input[..line]) is >= 0 and var bytes ? new(line + bytes + 2, line, 0) : new(line, 0, 0),
+            '$' or '=' => CountIn(input[..line]) switch
+            {
+                < 0 => new(line, 0, 0),
+                var bytes => new(line + bytes + 2, line, 0),
+            },
             '*' or '~' or '>' => new(line, 0, Math.Max(0, CountIn(input[..line]))),
             '%' => new(line, 0, 2 * CountIn(input[..line])),
             '_' => new(line, 0, 0),

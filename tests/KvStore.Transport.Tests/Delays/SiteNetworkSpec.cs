@@ -82,7 +82,8 @@ public sealed class SiteNetworkSpec : IDisposable
         var path = new SitePath(new ManualClock());
         var (stream, peer) = await Connect(path);
         path.Set(0, 0, isCut: true);
-        var (reading, connecting) = (stream.ReadAsync(new byte[1], _tooLong.Token).AsTask(), path.Handshake(_tooLong.Token));
+        var reading = stream.ReadAsync(new byte[1], _tooLong.Token).AsTask();
+        var connecting = path.Handshake(_tooLong.Token);
 
         await stream.DisposeAsync();
 

@@ -12,14 +12,17 @@ public sealed class EventLoopSpec
     public async Task Deferred_work_runs_after_ready_work_that_was_queued_later()
     {
         using var loop = new EventLoop(threads: 1);
-        var (readyOn, deferredAfterReady) = (0, true);
-        var (postedOn, deferredOn) = (0, 0);
+        var readyOn = 0;
+        var deferredAfterReady = true;
+        var postedOn = 0;
+        var deferredOn = 0;
         loop.Post(new Work(() =>
         {
             postedOn = Environment.CurrentManagedThreadId;
             loop.Defer(new Work(() =>
             {
-                (deferredOn, deferredAfterReady) = (Environment.CurrentManagedThreadId, Volatile.Read(ref readyOn) != 0);
+                deferredOn = Environment.CurrentManagedThreadId;
+                deferredAfterReady = Volatile.Read(ref readyOn) != 0;
                 _done.SetResult();
             }));
             loop.Post(new Work(() => Volatile.Write(ref readyOn, Environment.CurrentManagedThreadId)));
@@ -62,7 +65,8 @@ public sealed class EventLoopSpec
         {
             for (var round = 0; round < rounds; round++)
             {
-                var (ended, left) = (new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously), fanOut);
+                var ended = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+                var left = fanOut;
                 var item = new Work(() =>
                 {
                     Interlocked.Increment(ref runs);

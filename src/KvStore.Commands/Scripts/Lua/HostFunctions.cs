@@ -49,7 +49,8 @@ internal static unsafe class HostFunctions
     public static bool CallWith(ScriptCalls calls, nint lua, int arguments, int results)
     {
         var meter = LuaMeter.Of(lua);
-        (_calls, _thrown) = (calls, null);
+        _calls = calls;
+        _thrown = null;
         meter->IsInLua = true;
         var status = Call(lua, arguments, results);
         meter->IsInLua = false;

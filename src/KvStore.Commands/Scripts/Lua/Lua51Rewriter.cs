@@ -56,14 +56,20 @@ internal static partial class Lua51Rewriter
     private static string Rewrite(MatchCollection tokens, string beforeReturn)
     {
         var written = new string[tokens.Count];
-        var (outer, open, last, isAfterValue) = (new Stack<Operand>(), new Operand(), -1, false);
+        var outer = new Stack<Operand>();
+        var open = new Operand();
+        var last = -1;
+        var isAfterValue = false;
         for (var i = 0; i < tokens.Count; i++)
         {
             var token = written[i] = tokens[i].Value;
             if (tokens[i].Groups["blank"].Success) continue;
-            var (isName, isNumber, isString) =
-                (tokens[i].Groups["name"].Success, tokens[i].Groups["number"].Success, tokens[i].Groups["string"].Success);
-            var (closes, separates, adds) = (token is ")" or "]" or "}", Separates(token), isAfterValue && token is "+" or "-");
+            var isName = tokens[i].Groups["name"].Success;
+            var isNumber = tokens[i].Groups["number"].Success;
+            var isString = tokens[i].Groups["string"].Success;
+            var closes = token is ")" or "]" or "}";
+            var separates = Separates(token);
+            var adds = isAfterValue && token is "+" or "-";
             written[i] = isNumber ? AsFloat(token) : token == "return" ? beforeReturn + token : WithKnownEscapes(token);
             open.IsJoined |= token == "..";
             // A name right after a value begins the next statement.
@@ -74,16 +80,24 @@ internal static partial class Lua51Rewriter
             else if (closes && outer.Count > 0) open = outer.Pop();
             else if (adds) open.Product = null;
             else if (token == "%" && open.Product is { } from)
-                (written[from], written[i], open.IsRemainder) = (" _KV_MOD(" + written[from], ",", true);
-            else if (!separates) (open.First, open.Product) = (open.First ?? i, open.Product ?? i);
+            {
+                written[from] = " _KV_MOD(" + written[from];
+                written[i] = ",";
+                open.IsRemainder = true;
+            }
+            else if (!separates)
+            {
+                open.First ??= i;
+                open.Product ??= i;
+            }
 
             if (token is "(" or "[" or "{")
             {
                 outer.Push(open);
                 open = default;
             }
-            (last, isAfterValue) =
-                (i, closes || isNumber || isString || token == "..." || isName && !separates && token != "not");
+            last = i;
+            isAfterValue = closes || isNumber || isString || token == "..." || isName && !separates && token != "not";
         }
         EndOperand();
         NumericLoops.Rewrite(tokens, written);

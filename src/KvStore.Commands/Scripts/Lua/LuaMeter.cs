@@ -53,8 +53,13 @@ internal unsafe struct LuaMeter
 
     public void Begin(nint lua, ScriptTimeBudget effort, WorkBudget work)
     {
-        (_work, _bytesAtStart, _charged) = (work, Bytes, Bytes);
-        (_lua, _steps, _ceiling, _effort) = (lua, effort.StepsLeft - LongestStride, Bytes + ScriptLimits.MemoryBytes, effort);
+        _work = work;
+        _bytesAtStart = Bytes;
+        _charged = Bytes;
+        _lua = lua;
+        _steps = effort.StepsLeft - LongestStride;
+        _ceiling = Bytes + ScriptLimits.MemoryBytes;
+        _effort = effort;
         LookEvery(LongestStride);
     }
 
@@ -62,7 +67,9 @@ internal unsafe struct LuaMeter
     public long End()
     {
         if (_lua != 0) _work?.Hold(_bytesAtStart - _charged);
-        (_lua, _effort, _work) = (0, null, null);
+        _lua = 0;
+        _effort = null;
+        _work = null;
         return _steps;
     }
 

@@ -84,7 +84,8 @@ internal unsafe ref struct LuaPattern(
                 case (')', _):
                     return EndCapture(at, item + 1, depth + 1);
                 case ('%', 'b'):
-                    (at, item) = (Balanced(at, Letter(item + 2), Letter(item + 3)), item + 4);
+                    at = Balanced(at, Letter(item + 2), Letter(item + 3));
+                    item += 4;
                     continue;
                 case ('%', 'f'):
                     var after = Letter(item + 2) == '[' ? EndOf(item + 2) : Fail("missing '[' after '%f' in pattern");
@@ -96,20 +97,24 @@ internal unsafe ref struct LuaPattern(
                     if (digit == '0' || digit - '1' >= _count || _captures[digit - '1'].Length == Open)
                         return Fail("invalid capture index");
                     var (start, length) = _captures[digit - '1'];
-                    (at, item) = (length == Position ? NoMatch : Same(at, _text.Slice(start, length)), item + 2);
+                    at = length == Position ? NoMatch : Same(at, _text.Slice(start, length));
+                    item += 2;
                     continue;
             }
             var end = EndOf(item);
             if (end == NoMatch) return NoMatch;
             if (Letter(end) is '?' or '*' or '+' or '-') return Repeat(at, item, end, depth + 1);
-            (at, item) = (Takes(at, item, end) ? at + 1 : NoMatch, end);
+            at = Takes(at, item, end) ? at + 1 : NoMatch;
+            item = end;
         }
         return NoMatch;
     }
 
     private int Repeat(int at, int item, int end, int depth)
     {
-        var (how, taken, found) = (Letter(end), 0, NoMatch);
+        var how = Letter(end);
+        var taken = 0;
+        var found = NoMatch;
         if (how == '-')
         {
             while ((found = Match(at, end + 1, depth)) == NoMatch && Takes(at, item, end)) at++;

@@ -15,7 +15,8 @@ internal static class NumericLoops
     {
         var code = Enumerable.Range(0, tokens.Count).Where(i => !tokens[i].Groups["blank"].Success).ToArray();
         // A header may contain functions, and so other loops.
-        var (headers, depth) = (new Stack<Header>(), 0);
+        var headers = new Stack<Header>();
+        var depth = 0;
         for (var at = 0; at < code.Length; at++)
         {
             var token = Text(at);
@@ -24,7 +25,10 @@ internal static class NumericLoops
             {
                 if (token == ",") header.Commas.Add(at);
                 else if (token == "do" && headers.Pop().Commas is [_, var beforeStep] && !IsNonZeroConstant(beforeStep + 1, at))
-                    (written[code[header.Assignment]], written[code[at]]) = (" in _KV_FOR(", ")do");
+                {
+                    written[code[header.Assignment]] = " in _KV_FOR(";
+                    written[code[at]] = ")do";
+                }
             }
             if (token is "(" or "[" or "{" or "function" or "if" or "do" or "repeat") depth++;
             else if (token is ")" or "]" or "}" or "end" or "until") depth--;

@@ -22,9 +22,7 @@ internal sealed unsafe class ResultReader(nint lua, bool isResp3)
         var reply = TypeOf(lua, index) switch
         {
             LuaType.String => BytesOf(BytesAt(lua, index)),
-            // An out-of-range number becomes the minimum integer, as in C on x86.
-            LuaType.Number => new Reply.Integer(
-                ToNumber(lua, index) is >= long.MinValue and < long.MaxValue and var number ? (long)number : long.MinValue),
+            LuaType.Number => new Reply.Integer(Truncate(ToNumber(lua, index))),
             LuaType.Boolean when isResp3 => new Reply.Marked(ReplyMark.Truth, new Reply.Integer(ToBoolean(lua, index))),
             LuaType.Boolean when ToBoolean(lua, index) != 0 => Reply.One,
             LuaType.Table => ReadTable(index, depth),
@@ -34,6 +32,9 @@ internal sealed unsafe class ResultReader(nint lua, bool isResp3)
         return reply;
     }
 
+    /// <summary>An out-of-range number becomes the minimum integer, as in C on x86.</summary>
+    private static long Truncate(double number) => number is >= long.MinValue and < long.MaxValue ? (long)number : long.MinValue;
+
     private Reply ReadTable(int table, int depth)
     {
         _ = Reserve(lua, 16);
@@ -41,7 +42,7 @@ internal sealed unsafe class ResultReader(nint lua, bool isResp3)
         if (Field(table, "err"u8) == LuaType.String)
         {
             var line = Line();
-            return line.Split(' ', 2) is [var code, not "" and var text]
+            return line.Split(' ', 2) is [var code, var text] && text.Length > 0
                 ? new Reply.Error(code, text)
                 : new Reply.Error(line, "");
         }
@@ -62,7 +63,8 @@ internal sealed unsafe class ResultReader(nint lua, bool isResp3)
 
     private Reply.Marked ReadEntries(ReplyMark mark, int depth)
     {
-        var (table, entries) = (GetTop(lua), new List<Reply[]>());
+        var table = GetTop(lua);
+        var entries = new List<Reply[]>();
         for (PushNil(lua); _meter->Spend(100) && _meter->IsInTime() && Next(lua, table) != 0; Pop(lua))
             entries.Add(mark == ReplyMark.Pairs ? [Read(table + 1, depth), Read(table + 2, depth)] : [Read(table + 1, depth)]);
         var sorted = entries.OrderBy(

@@ -9,7 +9,9 @@ internal readonly ref struct Access
 {
     private Access(Role role, AccessScope scope, BucketName bucket, ReadOnlySpan<byte> name)
     {
-        (Role, Scope, Bucket) = (role, scope, bucket);
+        Role = role;
+        Scope = scope;
+        Bucket = bucket;
         Name = name;
     }
 

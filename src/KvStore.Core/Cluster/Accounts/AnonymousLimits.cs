@@ -23,7 +23,8 @@ internal sealed record AnonymousLimits(
         var asked = change is AccountChange.Alter { Name: Account.DefaultName } alter ? alter.AllowsAnonymous : null;
         // A password excludes every anonymous client, and its removal locks the account.
         if (asked == true || !after.Default.Passwords.IsEmpty) return None;
-        var (own, saved) = (before.Limits, (change as AccountChange.Restore)?.Backup.Limits ?? None);
+        var own = before.Limits;
+        var saved = (change as AccountChange.Restore)?.Backup.Limits ?? None;
         var restoreEnables = change is AccountChange.Restore && !before.Default.IsEnabled && after.Default.IsEnabled;
         if (asked == false || before.DefaultNeedsLogin || saved.NeedsLogin || restoreEnables) return Locked;
         var names = own.CertificateNames.Union(saved.CertificateNames)

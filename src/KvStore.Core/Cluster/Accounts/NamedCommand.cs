@@ -38,8 +38,8 @@ internal sealed record NamedCommand(string Name, CommandCategories Categories)
     {
         if (!ByName.TryGetValue(name, out var command)) return null;
         // Some commands ignore what follows a zero byte in a keyword.
-        if (command.Subcommands.Count > 0 && firstArgument.IndexOf((byte)0) is >= 0 and var end)
-            firstArgument = firstArgument[..end];
+        var end = command.Subcommands.Count > 0 ? firstArgument.IndexOf((byte)0) : -1;
+        if (end >= 0) firstArgument = firstArgument[..end];
         for (var i = 0; i < command.Subcommands.Count; i++)
         {
             var subcommand = command.Subcommands[i];

@@ -76,7 +76,8 @@ internal sealed record Rights(Role Role, PatternSet Buckets, PatternSet Keys, Pa
     /// <summary>Decides by these rights without their selectors, or by one selector alone.</summary>
     public Denial CheckWith(Rights selector, Access access)
     {
-        var (use, command) = (access.Role == Role.Read ? KeyUse.Read : KeyUse.Write, default(NamedCommand));
+        var use = access.Role == Role.Read ? KeyUse.Read : KeyUse.Write;
+        var command = default(NamedCommand);
         if (selector.Commands is { } commands && access.Command is { } name)
         {
             command = NamedCommand.Find(name, access.FirstArgument);

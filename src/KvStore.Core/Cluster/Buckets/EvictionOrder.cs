@@ -27,6 +27,9 @@ internal static class EvictionOrderNames
 
     public static string Of(EvictionOrder order) => Names[(int)order];
 
-    public static EvictionOrder? Find(string name) =>
-        Array.IndexOf(Names, name) is >= 0 and var index ? (EvictionOrder)index : null;
+    public static EvictionOrder? Find(string name)
+    {
+        var index = Array.IndexOf(Names, name);
+        return index >= 0 ? (EvictionOrder)index : null;
+    }
 }

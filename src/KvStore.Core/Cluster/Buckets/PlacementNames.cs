@@ -10,6 +10,9 @@ internal static class PlacementNames
 
     public static string Of(KeyPlacement placement) => Names[(int)placement];
 
-    public static KeyPlacement? Find(string name) =>
-        Array.IndexOf(Names, name) is >= 0 and var index ? (KeyPlacement)index : null;
+    public static KeyPlacement? Find(string name)
+    {
+        var index = Array.IndexOf(Names, name);
+        return index >= 0 ? (KeyPlacement)index : null;
+    }
 }

@@ -9,5 +9,9 @@ internal static class WhenFullNames
 
     public static string Of(WhenFull action) => Names[(int)action];
 
-    public static WhenFull? Find(string name) => Array.IndexOf(Names, name) is >= 0 and var index ? (WhenFull)index : null;
+    public static WhenFull? Find(string name)
+    {
+        var index = Array.IndexOf(Names, name);
+        return index >= 0 ? (WhenFull)index : null;
+    }
 }

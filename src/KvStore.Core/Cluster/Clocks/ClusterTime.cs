@@ -89,7 +89,8 @@ internal sealed record ClusterTime
     {
         var needed = primaries.Length / 2 + (primaries.Contains(self) ? 0 : 1);
         Span<long> offsets = stackalloc long[primaries.Length];
-        var (known, expected) = (0, 0);
+        var known = 0;
+        var expected = 0;
         foreach (var peer in primaries)
         {
             // The upper bound: a clock that may equal this node's delays no expiry.

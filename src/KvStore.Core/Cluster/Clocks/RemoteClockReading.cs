@@ -32,7 +32,8 @@ internal readonly record struct RemoteClockReading(long Low, long High, long At)
     public RemoteClockReading Refine(RemoteClockReading newer)
     {
         var older = AsOf(newer.At);
-        var (low, high) = (Math.Max(older.Low, newer.Low), Math.Min(older.High, newer.High));
+        var low = Math.Max(older.Low, newer.Low);
+        var high = Math.Min(older.High, newer.High);
         return low <= high ? new RemoteClockReading(low, high, newer.At) : newer;
     }
 

@@ -27,7 +27,8 @@ internal sealed class DistanceMeter
         Span<long> sorted = stackalloc long[(int)Math.Min(_count, Samples)];
         _recent.AsSpan(0, sorted.Length).CopyTo(sorted);
         sorted.Sort();
-        var (shortest, median) = (_shortest.Value.Ticks, sorted[(sorted.Length - 1) / 2]);
+        var shortest = _shortest.Value.Ticks;
+        var median = sorted[(sorted.Length - 1) / 2];
         Spread = new TimeSpan(sorted[^1] - shortest);
         Value = new LinkDistance(
             new TimeSpan(Math.Clamp(shortest, 1, LinkDistance.MaxRoundTrip.Ticks)),

@@ -46,7 +46,8 @@ internal sealed class Distances(Dictionary<NodeId, LinkDistance> links)
     public TimeSpan AllowanceForNearest(ImmutableArray<NodeId> nodes, int count, Func<NodeId, bool> isSelected)
     {
         if (IsEmpty) return TimeSpan.Zero;
-        var (selected, chosen) = (0UL, 0UL);
+        var selected = 0UL;
+        var chosen = 0UL;
         for (var i = 0; i < nodes.Length; i++) selected |= isSelected(nodes[i]) ? 1UL << i : 0;
         for (var i = 0; i < count; i++) chosen |= Nearest(nodes, selected & ~chosen);
         return AllowanceFor(nodes, chosen);

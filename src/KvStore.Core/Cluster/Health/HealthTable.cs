@@ -138,7 +138,10 @@ internal sealed class HealthTable(NodeId self, TimeSpan slowAfter)
         if (!_peers.TryGetValue(peer.Node, out var health) || health.Process != peer.Process)
             health = _peers[peer.Node] = new NodeHealth(peer.Process, slowAfter);
         if (peer.IsRemote != (health.Distance is not null))
-            (health.Distance, _hasNewDistance) = (peer.IsRemote ? new DistanceMeter() : null, true);
+        {
+            health.Distance = peer.IsRemote ? new DistanceMeter() : null;
+            _hasNewDistance = true;
+        }
         _hasNewDistance |= peer.IsRemote != Distances.IsRemote(peer.Node);
         return health;
     }
@@ -172,7 +175,8 @@ internal sealed class HealthTable(NodeId self, TimeSpan slowAfter)
         {
             _peers.Remove(node);
             _reachedAt.Remove(node);
-            (Slow, Silent) = (Slow.Remove(node), Silent.Remove(node));
+            Slow = Slow.Remove(node);
+            Silent = Silent.Remove(node);
             _hasNewDistance |= Distances.IsRemote(node);
         }
     }

@@ -140,7 +140,8 @@ internal sealed class NodeHealth(ulong process, TimeSpan slowAfter)
     {
         // Otherwise a late reply would pass for a prompt reply to the repeated probe.
         var awaitsRepeat = Distance is not null && _unansweredSince is not null && sentAt < _probedAt;
-        (Storage, _unansweredSince) = (storage, awaitsRepeat ? _probedAt : null);
+        Storage = storage;
+        _unansweredSince = awaitsRepeat ? _probedAt : null;
         // A damaged node also reports without a probe.
         if (storage.IsDamaged) return;
         _roundTrip.Add(now - sentAt, now);
@@ -154,8 +155,14 @@ internal sealed class NodeHealth(ulong process, TimeSpan slowAfter)
     }
 
     /// <summary>Discards the evidence about an unreachable node. If it was slow, its recovery starts when it returns.</summary>
-    public void OnUnreachable(TimeSpan now) =>
-        (_unansweredSince, Storage, LateShare, PeakDelay, _recoversAt) = (null, default, 0, TimeSpan.Zero, now + _recovery);
+    public void OnUnreachable(TimeSpan now)
+    {
+        _unansweredSince = null;
+        Storage = default;
+        LateShare = 0;
+        PeakDelay = TimeSpan.Zero;
+        _recoversAt = now + _recovery;
+    }
 
     /// <summary>Updates the averages with the current delay.</summary>
     /// <param name="elapsed">The time since the last tick.</param>
@@ -220,7 +227,8 @@ internal sealed class NodeHealth(ulong process, TimeSpan slowAfter)
         }
         else if (Reason != SlowReason.None && now >= _recoversAt)
         {
-            (Reason, _recoveredAt) = (SlowReason.None, now);
+            Reason = SlowReason.None;
+            _recoveredAt = now;
         }
     }
 }

@@ -45,7 +45,8 @@ internal sealed class ReadinessCheck(NodeId self, TimeSpan slowAfter, bool waits
     /// <summary>Whether a node lacks the default bucket's quorums, while the members beyond its reach may have them.</summary>
     public static bool IsIsolated(Ring ring, Func<NodeId, bool> isReachable)
     {
-        var (reachable, needed) = (ring.Members.Count(member => isReachable(member.Id)), UsualQuorum(ring));
+        var reachable = ring.Members.Count(member => isReachable(member.Id));
+        var needed = UsualQuorum(ring);
         return (reachable < needed && ring.Voters().Count() - reachable >= needed)
             || IsSiteAlone(ring, isReachable, ring.Members.Where(member => !isReachable(member.Id) && !ring.IsLost(member.Id)));
     }

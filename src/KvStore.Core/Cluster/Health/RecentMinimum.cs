@@ -12,7 +12,12 @@ internal sealed class RecentMinimum(TimeSpan period)
 
     public void Add(TimeSpan duration, TimeSpan now)
     {
-        if (now - _since >= period) (_current, _previous, _since) = (TimeSpan.MaxValue, _current, now);
+        if (now - _since >= period)
+        {
+            _previous = _current;
+            _current = TimeSpan.MaxValue;
+            _since = now;
+        }
         if (duration < _current) _current = duration;
     }
 }

@@ -20,7 +20,8 @@ internal sealed class MessageAge(double maxDrift)
         var difference = now - sentAt;
         var minDelay = _minDelay + (now - _sampledAt) * maxDrift;
         _minDelay = !_hasSample || difference < minDelay ? difference : minDelay;
-        (_hasSample, _sampledAt) = (true, now);
+        _hasSample = true;
+        _sampledAt = now;
         return difference - _minDelay;
     }
 

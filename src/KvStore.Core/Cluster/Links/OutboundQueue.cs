@@ -180,7 +180,8 @@ internal sealed class OutboundQueue<TAsk>(LinkOptions options, uint restarts)
     public void Break(List<LinkEffect<TAsk>> effects)
     {
         _inFlight.Clear();
-        (_inFlightBytes, _partsInFlight) = (0, 0);
+        _inFlightBytes = 0;
+        _partsInFlight = 0;
         Fail(ask => ask.Sent, effects);
         foreach (var part in _parts)
         {
@@ -217,7 +218,9 @@ internal sealed class OutboundQueue<TAsk>(LinkOptions options, uint restarts)
     {
         Break(effects);
         _unsplit.Clear();
-        (_unsplitBytes, _queuedBytes, _lingeringSince) = (0, 0, null);
+        _unsplitBytes = 0;
+        _queuedBytes = 0;
+        _lingeringSince = null;
         Fail(_ => true, effects);
     }
 

@@ -378,7 +378,8 @@ internal sealed class PeerLink<TAsk>(
         if (_peer?.Process == other.Process)
             return;
         var isFirst = _peer is null;
-        (_peer, _rival) = (other, null);
+        _peer = other;
+        _rival = null;
         _incoming = new InboundStream<TAsk>(options);
         if (!isFirst)
             _outgoing.OnPeerReplaced(effects);
@@ -419,7 +420,8 @@ internal sealed class PeerLink<TAsk>(
 
     private void SendHello(TimeSpan now, List<LinkEffect<TAsk>> effects)
     {
-        (_state, _handshakeSince) = (State.Handshake, now);
+        _state = State.Handshake;
+        _handshakeSince = now;
         effects.Add(new LinkEffect<TAsk>.SendHello());
     }
 

@@ -31,7 +31,10 @@ internal sealed class RemotingCheck(int period)
     public Step OnTick(bool isOpen)
     {
         if (!isOpen)
-            (_ticks, _unanswered) = (0, 0);
+        {
+            _ticks = 0;
+            _unanswered = 0;
+        }
         else if (++_ticks == period)
         {
             _ticks = 0;

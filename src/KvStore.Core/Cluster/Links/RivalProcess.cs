@@ -23,5 +23,9 @@ internal sealed class RivalProcess(ulong process, ulong lastBatch)
     public void OnTick() => _silentTicks++;
 
     /// <summary>Records a message of the old process, and the last batch that it has received.</summary>
-    public void OnOldProcess(ulong acknowledged = 0) => (_silentTicks, IsClone) = (0, IsClone || acknowledged > lastBatch);
+    public void OnOldProcess(ulong acknowledged = 0)
+    {
+        _silentTicks = 0;
+        IsClone = IsClone || acknowledged > lastBatch;
+    }
 }

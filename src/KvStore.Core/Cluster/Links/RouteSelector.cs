@@ -106,7 +106,11 @@ internal sealed class RouteSelector<TRoute>(TRoute remoting)
     public void OnOpened(TRoute route) => Active = route;
 
     /// <summary>Records that the link is no longer open.</summary>
-    public void OnClosed() => (Active, _lastReceivedOn) = (null, null);
+    public void OnClosed()
+    {
+        Active = null;
+        _lastReceivedOn = null;
+    }
 
     /// <summary>Records that a batch arrived on this route.</summary>
     public void OnReceived(TRoute route) => _lastReceivedOn = route;

@@ -30,7 +30,8 @@ internal sealed class Absences
     public void OnTick(IEnumerable<NodeId> absent, NodeId coordinator, TimeSpan now)
     {
         if (coordinator != _coordinator || now - _now > LongestGap) _since.Clear();
-        (_coordinator, _now) = (coordinator, now);
+        _coordinator = coordinator;
+        _now = now;
         _since = absent.ToDictionary(node => node, node => _since.GetValueOrDefault(node, now));
     }
 

@@ -16,7 +16,11 @@ internal sealed class ConnectionBackoff
 
     public bool IsActive(TimeSpan now) => now < _until;
 
-    public void OnReply() => (_next, _until) = (Shortest, TimeSpan.MinValue);
+    public void OnReply()
+    {
+        _next = Shortest;
+        _until = TimeSpan.MinValue;
+    }
 
     /// <summary>Starts a backoff, unless one is active.</summary>
     public void OnConnectionLost(TimeSpan now)

@@ -26,7 +26,12 @@ internal sealed class MembershipPolicy
     private readonly List<Loss> _losses = [];
     private readonly List<MembershipWait> _waits = [];
 
-    private MembershipPolicy(MembershipFacts facts) => (_facts, _ring, _missing) = (facts, facts.Ring, [.. facts.Missing]);
+    private MembershipPolicy(MembershipFacts facts)
+    {
+        _facts = facts;
+        _ring = facts.Ring;
+        _missing = [.. facts.Missing];
+    }
 
     private string? WhyNoChange =>
         _ring.IsAutomatic ? null

@@ -107,7 +107,8 @@ internal sealed class PaxosRound<TValue>(Ballot ballot, Electorate electorate)
     public void BeginAccept()
     {
         Invariant.Check(Stage == RoundStage.Promised);
-        (Stage, _isRejected) = (RoundStage.Accepting, false);
+        Stage = RoundStage.Accepting;
+        _isRejected = false;
         _votes.Clear();
         _rejections.Clear();
     }

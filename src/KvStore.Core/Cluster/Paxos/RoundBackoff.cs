@@ -25,5 +25,9 @@ internal sealed class RoundBackoff(PaxosOptions options)
         return pause + TimeSpan.FromTicks((long)(random % (ulong)longest));
     }
 
-    public void Reset() => (Losses, _slowLosses) = (0, 0);
+    public void Reset()
+    {
+        Losses = 0;
+        _slowLosses = 0;
+    }
 }

@@ -20,7 +20,8 @@ internal static class DisasterRecovery
     /// <summary>Counts the partitions that depend on the lost nodes. A primary that is still being filled is no copy.</summary>
     public static RecoveryRisk RiskOf(Ring ring, IReadOnlySet<NodeId> lost)
     {
-        var (gone, doubtful) = (0, 0);
+        var gone = 0;
+        var doubtful = 0;
         foreach (var partition in ring.Partitions)
         {
             var primaries = ring.PreferenceList(partition, ring.Replicas).Primaries;
@@ -62,7 +63,8 @@ internal static class DisasterRecovery
             throw new ArgumentException("A ring cannot be recovered without any of its members.");
         ImmutableArray<RingMember> valid = [.. survivors.Select(member => member with { Status = RingMemberStatus.Valid })];
         var epoch = new RingEpoch(ring.Epoch.Generation + 1, ring.Epoch.Number + 1);
-        var (owners, next) = (Inherit(ring.Owners, lost), Inherit(ring.NextOwners, lost));
+        var owners = Inherit(ring.Owners, lost);
+        var next = Inherit(ring.NextOwners, lost);
         var settled = ring.With(epoch, valid, owners ?? next ?? Unowned(ring, valid));
 
         // Every survivor becomes a primary of every partition, so no data has to move. Balancing reorders the primaries, which

@@ -19,7 +19,8 @@ internal static class HashSlot
 
     public static int Of(ReadOnlySpan<byte> key)
     {
-        var (sum, remainders) = (0, Remainders);
+        var sum = 0;
+        var remainders = Remainders;
         foreach (var next in TagOf(key))
             sum = (sum << 8) ^ remainders[(byte)((sum >> 8) ^ next)];
         return sum & (Count - 1);
@@ -39,7 +40,9 @@ internal static class HashSlot
     public static ReadOnlySpan<byte> TagOf(ReadOnlySpan<byte> key)
     {
         var start = key.IndexOf((byte)'{') + 1;
-        return start > 0 && key[start..].IndexOf((byte)'}') is > 0 and var length ? key.Slice(start, length) : key;
+        if (start == 0) return key;
+        var length = key[start..].IndexOf((byte)'}');
+        return length > 0 ? key.Slice(start, length) : key;
     }
 
     private static ushort RemainderOf(int value)

@@ -17,7 +17,8 @@ internal sealed class LogRewinds : IEquatable<LogRewinds>
 
     public LogRewinds(int count, ImmutableArray<RewoundLogs> groups)
     {
-        (Count, Groups) = (count, groups);
+        Count = count;
+        Groups = groups;
         foreach (var group in groups)
         {
             if (group.Epoch > Epoch) Epoch = group.Epoch;

@@ -51,7 +51,8 @@ internal static class PartitionEpochs
 
     private static bool IsUnaffected(Ring before, Ring after, PartitionId partition)
     {
-        var (was, now) = (before.PreferenceList(partition, before.Replicas), after.PreferenceList(partition, after.Replicas));
+        var was = before.PreferenceList(partition, before.Replicas);
+        var now = after.PreferenceList(partition, after.Replicas);
         return now.HasSamePrimaries(was)
             && (!(was.IsMoving || now.IsMoving) || before.PhaseOf(partition) == after.PhaseOf(partition))
             && now.AllPrimaries.All(node => before.IsLost(node) == after.IsLost(node));

@@ -64,7 +64,12 @@ internal sealed record PartitionMove(
         gained = gained.RemoveAll(ring.IsLost);
         // Sites may be turned off during a change, which must not change the pairs.
         if (ring.ChosenSites is not null)
-            (gained, lost) = (ByRack(ring, gained, lost), ByRack(ring, lost, gained));
+        {
+            var gainedByRack = ByRack(ring, gained, lost);
+            lost = ByRack(ring, lost, gained);
+            gained = gainedByRack;
+        }
+
         ImmutableArray<NodeId> givenUp =
             [.. lost.Where((node, slot) => slot >= gained.Length || MayCollapse(ring, node, gained[slot], next))];
         var receivers = givenUp.IsEmpty ? gained : gained.AddRange(next.RemoveRange(gained).RemoveAll(ring.IsLost));

@@ -25,7 +25,8 @@ internal static class SiteBalance
     /// <summary>Counts, for each partition, the walks that make its owner the first primary of its site.</summary>
     private static int[] CopiesBroughtBy(string[] sites, int replicas)
     {
-        var (copies, wanted) = (new int[sites.Length], Math.Min(replicas, sites.Distinct().Count()));
+        var copies = new int[sites.Length];
+        var wanted = Math.Min(replicas, sites.Distinct().Count());
         var seen = new HashSet<string>(StringComparer.Ordinal);
         for (var start = 0; start < sites.Length; start++)
         {
@@ -41,7 +42,8 @@ internal static class SiteBalance
     private static void EvenSite(int[] partitions, NodeId[] owners, int[] copies, Dictionary<NodeId, RingMember> members)
     {
         var nodes = partitions.GroupBy(index => owners[index]).ToList();
-        var (total, weight) = (partitions.Sum(index => copies[index]), nodes.Sum(node => members[node.Key].Weight));
+        var total = partitions.Sum(index => copies[index]);
+        var weight = nodes.Sum(node => members[node.Key].Weight);
         var excess = nodes.ToDictionary(
             node => node.Key, node => node.Sum(index => copies[index]) - total * members[node.Key].Weight / weight);
         while (BestSwap() is var (from, to))

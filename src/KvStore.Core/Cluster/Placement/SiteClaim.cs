@@ -52,7 +52,8 @@ internal static class SiteClaim
         while (surplus.MinBy(site => (site.Value, site.Key)) is (var receiver, < 0))
         {
             var donor = surplus.MaxBy(site => (site.Value, site.Key)).Key;
-            var (gain, cost) = (Isolation(layout, receiver), Isolation(layout, donor));
+            var gain = Isolation(layout, receiver);
+            var cost = Isolation(layout, donor);
             var best = Enumerable.Range(0, layout.Length).Where(index => layout[index] == donor)
                 .MaxBy(index => (double)gain[index] / cost[index]);
             layout[best] = receiver;

@@ -33,7 +33,8 @@ internal sealed class SlotMap
             ? ring.PartitionOf(HashSlot.StartOf(HashSlot.Of(bucket)))
             : null;
         var lastResort = serving.Min();
-        (_usual, _leaders) = (LeadersAvoiding([]), LeadersAvoiding(slow));
+        _usual = LeadersAvoiding([]);
+        _leaders = LeadersAvoiding(slow);
         _keptSlots = [.. slow.Where(_usual.Contains).Select(node => _usual.IndexOf(node) * SlotsOfPartition)];
 
         ImmutableArray<NodeId> LeadersAvoiding(IReadOnlyCollection<NodeId> avoided) =>

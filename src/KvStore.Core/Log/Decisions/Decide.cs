@@ -24,7 +24,8 @@ internal sealed record Decide(ImmutableArray<(TransactionName Name, TransactionD
         var proposals = ImmutableArray.CreateBuilder<(TransactionName, TransactionDecision)>(count);
         while (proposals.Count < count)
         {
-            var (name, proposal) = (TransactionName.Read(ref reader), TransactionDecision.Read(ref reader));
+            var name = TransactionName.Read(ref reader);
+            var proposal = TransactionDecision.Read(ref reader);
             if (proposal.Kind == DecisionKind.Expired) return null;
             proposals.Add((name, proposal));
         }
@@ -42,7 +43,8 @@ internal sealed record Decide(ImmutableArray<(TransactionName Name, TransactionD
 
     public override LogResult Run(BatchContext batch, in CallIdentity call)
     {
-        var (ledger, reply) = (new DecisionLedger(batch), new FieldBuffer());
+        var ledger = new DecisionLedger(batch);
+        var reply = new FieldBuffer();
         reply.Count(Proposals.Length);
         foreach (var (name, proposal) in Proposals) ledger.Choose(name, proposal).Write(reply);
         // With a version, a call that fails after its batch was proposed is unknown.

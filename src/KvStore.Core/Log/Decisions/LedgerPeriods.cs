@@ -20,7 +20,8 @@ internal sealed class LedgerPeriods
 
     public LedgerPeriods(BatchContext batch, byte[] head)
     {
-        (_batch, _head) = (batch, head);
+        _batch = batch;
+        _head = head;
         if (!batch.Rows.TryGet(head, out var row)) return;
         var reader = new FieldReader(row);
         Floor = reader.Count();

@@ -30,7 +30,8 @@ internal sealed record AppendEvents(BucketKey PartitionKey, bool IndexesAll, IRe
 
     public static AppendEvents Read(ref FieldReader reader)
     {
-        var (slice, indexesAll) = (ReadPartitionKey(ref reader), reader.Flag());
+        var slice = ReadPartitionKey(ref reader);
+        var indexesAll = reader.Flag();
         var writes = new JournalWrite[ReadCount(ref reader)];
         for (var i = 0; i < writes.Length; i++) writes[i] = JournalWrite.Read(ref reader);
         reader.Require(JournalKeys.SliceNumberOf(slice.Key) is not null && writes.Sum(write => write.Cost) <= MaxCost);
@@ -48,7 +49,8 @@ internal sealed record AppendEvents(BucketKey PartitionKey, bool IndexesAll, IRe
 
     protected override LogResult Run(BatchContext batch, BucketRows bucket, in CallIdentity call)
     {
-        var (slice, reply) = (new SliceWriter(batch, bucket, PartitionKey.Key, IndexesAll), new FieldBuffer());
+        var slice = new SliceWriter(batch, bucket, PartitionKey.Key, IndexesAll);
+        var reply = new FieldBuffer();
         reply.Count(Writes.Count);
         foreach (var write in Writes)
         {

@@ -34,11 +34,14 @@ internal sealed record DeleteEvents(BucketKey PartitionKey, bool IndexesAll, Key
     /// <summary>Returns the sequence number that it has reached. The caller stores the head and sends the updates.</summary>
     public long DeletePage(BatchContext batch, BucketRows bucket, JournalHead head, IndexUpdates updates)
     {
-        var (slice, to) = (PartitionKey.Key, Math.Min(To, head.Highest));
+        var slice = PartitionKey.Key;
+        var to = Math.Min(To, head.Highest);
         var range = new RowRange(
             bucket.Sorted(slice, JournalKeys.AfterEvent(Id, head.DeletedTo)),
             bucket.Sorted(slice, JournalKeys.AfterEvent(Id, to)));
-        var (keys, cost, reached) = (new List<(byte[] Key, int Bytes)>(), 0L, to);
+        var keys = new List<(byte[] Key, int Bytes)>();
+        var cost = 0L;
+        var reached = to;
         foreach (var row in batch.Rows.Scan(range))
         {
             var deleted = JournalEvent.Decode(JournalKeys.NumberOf(row.Key), row.Value, out var chunk);

@@ -18,7 +18,10 @@ internal readonly record struct EventPayload(SerializedValue Value, long Timesta
     public static EventPayload? Decode(ReadOnlyMemory<byte> bytes)
     {
         var reader = new FieldReader(bytes);
-        var (value, time, manifest, writer) = (SerializedValue.Read(ref reader), reader.Time(), reader.Bytes(), reader.Bytes());
+        var value = SerializedValue.Read(ref reader);
+        var time = reader.Time();
+        var manifest = reader.Bytes();
+        var writer = reader.Bytes();
         var payload = new EventPayload(
             value, time, manifest.Span is [Packed] ? value.Manifest : Encoding.UTF8.GetString(manifest.Span),
             writer.Span is [Packed, .. var digits] ? Convert.ToHexStringLower(digits) : Encoding.UTF8.GetString(writer.Span));
@@ -72,7 +75,9 @@ internal readonly record struct SerializedValue(int SerializerId, string Manifes
     public static (SerializedValue Beginning, long Size)? DecodeBeginning(ReadOnlyMemory<byte> part)
     {
         var reader = new FieldReader(part);
-        var (serializer, manifest, size) = (reader.Number(), reader.Bytes(), reader.Count());
+        var serializer = reader.Number();
+        var manifest = reader.Bytes();
+        var size = reader.Count();
         if (!reader.IsValid) return null;
         var header = new FieldBuffer();
         header.Number(serializer);

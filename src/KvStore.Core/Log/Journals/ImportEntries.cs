@@ -18,11 +18,13 @@ internal sealed record ImportEntries(BucketKey PartitionKey, IReadOnlyList<(Key 
 
     public static ImportEntries Read(ref FieldReader reader)
     {
-        var (partitionKey, count) = (ReadPartitionKey(ref reader), 0);
+        var partitionKey = ReadPartitionKey(ref reader);
+        var count = 0;
         var indexes = new (Key, List<IndexEntry>)[ReadCount(ref reader)];
         for (var i = 0; i < indexes.Length && reader.IsValid; i++)
         {
-            var (index, entries) = (reader.Key(), IndexChunk.Read(ref reader, ImportedEvent.MaxOrdering).Entries);
+            var index = reader.Key();
+            var entries = IndexChunk.Read(ref reader, ImportedEvent.MaxOrdering).Entries;
             reader.Require(JournalKeys.SliceNumberOf(index) is null && (count += entries.Count) <= MaxRows);
             reader.Require(entries.Count > 0 && entries.TrueForAll(entry => entry.Offset > 0));
             indexes[i] = (index, entries);

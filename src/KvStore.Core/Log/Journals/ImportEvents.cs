@@ -32,7 +32,8 @@ internal sealed record ImportEvents(
 
     public static ImportEvents Read(ref FieldReader reader)
     {
-        var (slice, run) = (ReadPartitionKey(ref reader), reader.Count(long.MaxValue));
+        var slice = ReadPartitionKey(ref reader);
+        var run = reader.Count(long.MaxValue);
         var entities = new ImportedEntity[ReadCount(ref reader)];
         for (var i = 0; i < entities.Length; i++) entities[i] = ImportedEntity.Read(ref reader);
         reader.Require(JournalKeys.SliceNumberOf(slice.Key) is not null && entities.Sum(one => one.Cost) <= AppendEvents.MaxCost);
@@ -53,7 +54,8 @@ internal sealed record ImportEvents(
     {
         if (batch.Agenda.HasOutbox && batch.Outbox.IsFull) return LogResult.NotDone(CommandFailure.Contention);
         if (Raise(batch, bucket, [RunArea], RunNumber) > RunNumber) return Reply(default);
-        var (totals, newIds) = (new JournalTotals(batch, bucket), 0);
+        var totals = new JournalTotals(batch, bucket);
+        var newIds = 0;
         var updates = new IndexUpdates(JournalKeys.SliceNumberOf(PartitionKey.Key)!.Value, indexesAll: false);
         var chunk = Raise(batch, bucket, JournalKeys.Counter, batch.RewindFloor / 16);
         if (Scans) totals.CountPage();
@@ -94,10 +96,12 @@ internal sealed record ImportEvents(
         BatchContext batch, BucketRows bucket, JournalTotals totals, ImportedEntity entity, JournalHead head)
     {
         var deletedTo = head.DeletedTo == head.Highest ? Math.Max(head.DeletedTo, entity.DeletedTo) : head.DeletedTo;
-        var (highest, bytes) = (head.Highest, 0);
+        var highest = head.Highest;
+        var bytes = 0;
         foreach (var one in entity.Events) bytes += one.Event.Payload.Length + 12 + 12 * one.Event.Tags.Length;
         // The rows share a buffer, because they live until their batch is applied, and collections would move each.
-        var (values, model) = (new FieldBuffer(bytes), bucket.Sorted(PartitionKey.Key, JournalKeys.Event(entity.Id, 0)));
+        var values = new FieldBuffer(bytes);
+        var model = bucket.Sorted(PartitionKey.Key, JournalKeys.Event(entity.Id, 0));
         foreach (var (_, ordering, imported) in entity.Events)
         {
             var key = model.AsSpan().ToArray();

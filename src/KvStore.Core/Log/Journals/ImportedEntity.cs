@@ -14,8 +14,10 @@ internal sealed record ImportedEntity(Key Id, IReadOnlyList<ImportedEvent> Event
 
     public static ImportedEntity Read(ref FieldReader reader)
     {
-        var (id, highest) = (JournalKeys.ReadName(ref reader), reader.Count(long.MaxValue));
-        var (deletedTo, events) = (reader.Count(highest), new List<ImportedEvent>());
+        var id = JournalKeys.ReadName(ref reader);
+        var highest = reader.Count(long.MaxValue);
+        var deletedTo = reader.Count(highest);
+        var events = new List<ImportedEvent>();
         for (var count = reader.Items(); count > 0 && reader.IsValid; count--) events.Add(ImportedEvent.Read(ref reader, id));
         return new ImportedEntity(id, events, highest, deletedTo);
     }

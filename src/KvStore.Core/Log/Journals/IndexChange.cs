@@ -24,14 +24,17 @@ internal sealed record IndexChange(byte[] Prefix, IReadOnlyList<IndexChunk> Chun
 
     public static IndexChange Read(ref FieldReader reader, bool removes)
     {
-        var (prefix, floor, chunks) = (reader.Bytes().ToArray(), reader.Count(long.MaxValue), new IndexChunk[reader.Items()]);
+        var prefix = reader.Bytes().ToArray();
+        var floor = reader.Count(long.MaxValue);
+        var chunks = new IndexChunk[reader.Items()];
         for (var i = 0; i < chunks.Length; i++) chunks[i] = IndexChunk.Read(ref reader, lastOffset: 0);
         return new IndexChange(prefix, chunks, removes, floor);
     }
 
     public override void Apply(BatchContext batch)
     {
-        var (rows, counterKey) = (batch.Rows, KeyOf(JournalKeys.Counter));
+        var rows = batch.Rows;
+        var counterKey = KeyOf(JournalKeys.Counter);
         if (Removes)
         {
             foreach (var chunk in Chunks) Remove(batch, chunk);
@@ -72,13 +75,15 @@ internal sealed record IndexChange(byte[] Prefix, IReadOnlyList<IndexChunk> Chun
 
     private void Remove(BatchContext batch, IndexChunk removed)
     {
-        var (rows, offsetKey) = (batch.Rows, KeyOf(JournalKeys.ChunkOffset(removed.Slice, removed.Number)));
+        var rows = batch.Rows;
+        var offsetKey = KeyOf(JournalKeys.ChunkOffset(removed.Slice, removed.Number));
         if (!rows.TryGet(offsetKey, out var offsets))
         {
             ImportedIndexRow.Read(batch, Prefix, removed.Number)?.Remove(removed);
             return;
         }
-        var (events, left) = (removed.Entries.Select(EventOf).ToHashSet(), new List<byte>());
+        var events = removed.Entries.Select(EventOf).ToHashSet();
+        var left = new List<byte>();
         foreach (var (lastOffset, chunk) in PiecesAt(batch, offsets))
         {
             var isChanged = chunk.Entries.RemoveAll(entry => events.Contains(EventOf(entry))) > 0;

@@ -23,8 +23,11 @@ internal sealed record IndexChunk(int Slice, long Number, List<IndexEntry> Entri
     /// <param name="lastOffset">The offset that the entries are relative to.</param>
     public static IndexChunk Read(ref FieldReader reader, long lastOffset)
     {
-        var (slice, number, count) = (reader.Count(AnySlice), reader.Count(), reader.Items());
-        var (entries, id) = (new List<IndexEntry>(count), default(Key));
+        var slice = reader.Count(AnySlice);
+        var number = reader.Count();
+        var count = reader.Items();
+        var entries = new List<IndexEntry>(count);
+        var id = default(Key);
         for (var i = 0; i < count; i++)
         {
             if (reader.Flag()) id = JournalKeys.ReadName(ref reader);

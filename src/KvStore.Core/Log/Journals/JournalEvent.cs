@@ -18,7 +18,8 @@ internal readonly record struct JournalEvent(long SequenceNr, Key[] Tags, ReadOn
 
     public static JournalEvent Read(ref FieldReader reader, long sequenceNr)
     {
-        var tags = reader.Count(MaxTags) is > 0 and var count ? new Key[count] : [];
+        var count = reader.Count(MaxTags);
+        var tags = count > 0 ? new Key[count] : [];
         for (var i = 0; i < tags.Length; i++) tags[i] = JournalKeys.ReadName(ref reader);
         return new JournalEvent(sequenceNr, tags, reader.Bytes());
     }

@@ -77,8 +77,10 @@ internal sealed record JournalReindex(byte[] Cursor, bool? IndexesAll)
 
     private void Step(BatchContext batch, BucketRows bucket, bool indexesAll)
     {
-        var (bySlice, next) = (new SortedList<int, IndexUpdates>(), default(byte[]));
-        var (rows, cost) = (0, 0L);
+        var bySlice = new SortedList<int, IndexUpdates>();
+        var next = default(byte[]);
+        var rows = 0;
+        var cost = 0L;
         foreach (var (key, value) in RowsFrom(batch, bucket, Cursor))
         {
             if (rows++ == StepRows || cost >= batch.Options.BatchBytes || batch.HasReadEnough)

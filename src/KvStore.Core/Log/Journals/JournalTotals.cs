@@ -23,7 +23,8 @@ internal sealed class JournalTotals
 
     public JournalTotals(BatchContext batch, BucketRows bucket)
     {
-        (_batch, _bucket) = (batch, bucket);
+        _batch = batch;
+        _bucket = bucket;
         if (batch.Rows.TryGet(bucket.JournalTotals, out var stored)) (_counts, _cursor) = Decode(stored);
     }
 
@@ -41,7 +42,8 @@ internal sealed class JournalTotals
     public void CountPage()
     {
         if (Counts.Gaps == 0) return;
-        var (next, bytes) = (RowRange.All.End, 0L);
+        var next = RowRange.All.End;
+        var bytes = 0L;
         foreach (var row in SliceRows(_batch.Rows, _bucket, _cursor))
         {
             if (bytes >= PageBytes)
@@ -53,21 +55,30 @@ internal sealed class JournalTotals
             bytes += row.Key.Length + row.Value.Length;
         }
         _batch.BytesRead += bytes;
-        (_cursor, _hasChanged) = (next, true);
+        _cursor = next;
+        _hasChanged = true;
     }
 
     /// <summary>Puts a row that does not exist.</summary>
     public void Add(byte[] key, ReadOnlyMemory<byte> value)
     {
         _batch.Rows.Put(key, value);
-        if (Covers(key)) (_counts, _hasChanged) = (_counts.Plus(CountsOf(key, value.Length)), true);
+        if (Covers(key))
+        {
+            _counts = _counts.Plus(CountsOf(key, value.Length));
+            _hasChanged = true;
+        }
     }
 
     /// <summary>Deletes an existing row whose value has a known size.</summary>
     public void Remove(byte[] key, int bytes)
     {
         _batch.Rows.Delete(key);
-        if (Covers(key)) (_counts, _hasChanged) = (_counts.Minus(CountsOf(key, bytes)), true);
+        if (Covers(key))
+        {
+            _counts = _counts.Minus(CountsOf(key, bytes));
+            _hasChanged = true;
+        }
     }
 
     /// <summary>Puts or deletes a row that may exist.</summary>

@@ -30,7 +30,8 @@ internal sealed record JournalWrite(Key Id, UniqueId WriteId, long First, long L
         var combined = new List<JournalWrite>();
         for (int start = 0, end; start < writes.Count; start = end)
         {
-            var (first, cost) = (writes[start], writes[start].Cost);
+            var first = writes[start];
+            var cost = writes[start].Cost;
             end = start + 1;
             while (end < writes.Count && writes[end].Id == first.Id && writes[end].First > writes[end - 1].Last
                 && (cost += writes[end].Cost) <= maxCost)
@@ -44,9 +45,12 @@ internal sealed record JournalWrite(Key Id, UniqueId WriteId, long First, long L
 
     public static JournalWrite Read(ref FieldReader reader)
     {
-        var (id, writeId) = (JournalKeys.ReadName(ref reader), UniqueId.Read(ref reader));
-        var (first, last) = (reader.Count(long.MaxValue), reader.Count(long.MaxValue));
-        var (events, previous) = (new List<JournalEvent>(), first - 1);
+        var id = JournalKeys.ReadName(ref reader);
+        var writeId = UniqueId.Read(ref reader);
+        var first = reader.Count(long.MaxValue);
+        var last = reader.Count(long.MaxValue);
+        var events = new List<JournalEvent>();
+        var previous = first - 1;
         for (var count = reader.Items(); count > 0 && reader.IsValid; count--)
         {
             var sequenceNr = reader.Count(last);

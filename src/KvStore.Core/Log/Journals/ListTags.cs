@@ -32,7 +32,8 @@ internal sealed record ListTags(BucketName Bucket, Key After, int Limit) : RowRe
     public override LogResult Run(BatchContext batch, in CallIdentity call)
     {
         if (batch.Keys.In(Bucket)?.Rows is not { } bucket) return LogResult.NotDone(CommandFailure.StaleRing);
-        var (rest, reply) = (After.IsNone ? bucket.SortedRows : RowsAfter(bucket, JournalKeys.Tag(After)), new FieldBuffer());
+        var rest = After.IsNone ? bucket.SortedRows : RowsAfter(bucket, JournalKeys.Tag(After));
+        var reply = new FieldBuffer();
         for (var count = 0; count < Limit && batch.Rows.Scan(rest).FirstOrDefault() is { Key: not null } first;)
         {
             // The counter is an index's first row.

@@ -44,7 +44,8 @@ internal sealed record PurgeEntity(BucketKey PartitionKey, bool IndexesAll, Key 
 
     protected override LogResult Run(BatchContext batch, BucketRows bucket, in CallIdentity call)
     {
-        var (slice, rows) = (PartitionKey.Key, batch.Rows);
+        var slice = PartitionKey.Key;
+        var rows = batch.Rows;
         var headKey = bucket.Sorted(slice, JournalKeys.Head(Id));
         var tombstoneKey = bucket.Sorted(slice, JournalKeys.Tombstone(Id));
         var head = JournalHead.Decode(rows.TryGet(headKey, out var stored) ? stored : default);

@@ -31,7 +31,8 @@ internal sealed record PutSnapshotPart(
     {
         if (Header.SequenceNr < PurgeEntity.NumberOf(batch, bucket, PartitionKey.Key, Id)) return Reply(isStored: false);
         var rows = new SnapshotRows(batch, bucket, PartitionKey.Key, Id);
-        var (upload, stored) = (rows.Upload, rows.At(Header.SequenceNr));
+        var upload = rows.Upload;
+        var stored = rows.At(Header.SequenceNr);
         var parts = stored?.Upload == Header.Upload ? Header.Parts : upload?.Upload == Header.Upload ? upload.Parts : 0;
         if (Part < parts) return Reply(isStored: true);
         if (Part > parts || Supersedes(upload) || Supersedes(stored)) return Reply(isStored: false);
@@ -78,7 +79,8 @@ internal sealed record FindSnapshot(BucketKey PartitionKey, Key Id, SnapshotCrit
 
     protected override LogResult Run(BatchContext batch, BucketRows bucket, in CallIdentity call)
     {
-        var (rows, reply) = (new SnapshotRows(batch, bucket, PartitionKey.Key, Id), new FieldBuffer());
+        var rows = new SnapshotRows(batch, bucket, PartitionKey.Key, Id);
+        var reply = new FieldBuffer();
         if (rows.Matching(Criteria).FirstOrDefault() is { } header)
         {
             reply.Raw(header.Encode().Span);

@@ -98,7 +98,8 @@ internal sealed class BatchContext(RowDraft rows, in LogView view, LogAgenda age
     {
         _keys?.Flush();
         Cache?.Flush();
-        (_keys, Cache) = (null, null);
+        _keys = null;
+        Cache = null;
         _outbox?.Flush();
     }
 }

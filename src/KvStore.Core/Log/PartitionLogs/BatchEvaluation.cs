@@ -31,9 +31,13 @@ internal sealed class BatchEvaluation
             Scans |= calls[i].Function is { Scans: true, Evaluation: Evaluation.InBatch };
             MayRunLong |= calls[i].Function.MayRunLong;
         }
-        (_unstored, _state, RowsVersion) = (member.UnstoredRows(), member.State, member.RowsVersion);
+        _unstored = member.UnstoredRows();
+        _state = member.State;
+        RowsVersion = member.RowsVersion;
         Scans |= LogResumption.IsDue(view.Ring, _state.Agenda);
-        (_view, Seal, _options) = (view, seal, options);
+        _view = view;
+        Seal = seal;
+        _options = options;
     }
 
     /// <summary>Whether it is certain to need a reader that may block.</summary>
@@ -80,7 +84,9 @@ internal sealed class BatchEvaluation
         for (Run(rows, _calls.Length); Batch?.Encoded.Length > LogBatch.MaxBytes; Run(rows, Results.Count / 2))
         {
             if (Results.Count > 1) continue;
-            (Results[0], Batch, PickedUp) = (LogResult.NotDone(CommandFailure.OverBudget), null, null);
+            Results[0] = LogResult.NotDone(CommandFailure.OverBudget);
+            Batch = null;
+            PickedUp = null;
             return;
         }
     }
@@ -114,7 +120,8 @@ internal sealed class BatchEvaluation
         PickedUp = Pickup.Run(context);
         // A salvaged log only assumes that it has entries.
         if (PickedUp is { Newest.Count: 0 }) context.Agenda = context.Agenda with { HasOutbox = false };
-        var (agenda, wall) = (context.Agenda, _view.Time.WallMilliseconds);
+        var agenda = context.Agenda;
+        var wall = _view.Time.WallMilliseconds;
         var isVerified = agenda.VerifyAt != 0 && agenda.VerifyAt <= wall;
         if (context.Rows.IsEmpty && agenda == _state.Agenda && !isVerified && !context.ClosesSlot) return;
         Batch = LogBatch.Of(

@@ -51,7 +51,8 @@ internal sealed class CallQueue(LogOutput output)
             _waiting.InsertRange(0, settling);
         }
         // Calls that may only be parked again must not keep out the others, on which their release may depend.
-        (maxCalls, _unparked) = (maxCalls + _unparked, 0);
+        maxCalls += _unparked;
+        _unparked = 0;
         var count = Math.Min(maxCalls, _waiting.Count);
         for (var i = 0; i < count; i++) _running.Add(_waiting[i]);
         _waiting.RemoveRange(0, count);
@@ -95,7 +96,8 @@ internal sealed class CallQueue(LogOutput output)
         Invariant.Check(results.Count == _running.Count, "each call of a batch has one result");
         for (var i = 0; i < results.Count; i++)
         {
-            var (call, result) = (_running[i], results[i]);
+            var call = _running[i];
+            var result = results[i];
             if (call.IsAnswered) continue;
             call.ContinueAfter(result);
             if (result.Answer is LogAnswer.KeyReserved) _parked.Add(call);

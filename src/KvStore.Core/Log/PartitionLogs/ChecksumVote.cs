@@ -35,7 +35,8 @@ internal sealed class ChecksumVote(NodeId self)
         IsSplit = winner is null;
         if (winner is null) return new LogEffect.ChecksumsDiffer(_slot, IsOutvoted: false);
         if (winner.Key == own) return null;
-        (_hashes[self], _wasOutvoted) = (winner.Key, true);
+        _hashes[self] = winner.Key;
+        _wasOutvoted = true;
         return new LogEffect.ChecksumsDiffer(_slot, IsOutvoted: true);
     }
 }

@@ -26,7 +26,11 @@ internal sealed class HeldReplies(OutboxRelay outbox, LogOptions options, LogOut
                 output.Effects.Add(reply);
                 continue;
             }
-            if (hold is ReplyHold.UntilChanged watch) (_, _watchers) = (_watched.Add(watch.Row), _watchers + 1);
+            if (hold is ReplyHold.UntilChanged watch)
+            {
+                _ = _watched.Add(watch.Row);
+                _watchers++;
+            }
             // Half of the remaining time is left for the reply, or for the second evaluation.
             var wait = hold is ReplyHold.UntilDelivered { IsRequired: false } ? options.HoldFor : options.WatchFor;
             _held.Add(new Held(reply, now + (wait < (reply.Call.Deadline - now) / 2 ? wait : (reply.Call.Deadline - now) / 2)));
@@ -89,7 +93,11 @@ internal sealed class HeldReplies(OutboxRelay outbox, LogOptions options, LogOut
         _watchers = 0;
         foreach (var held in _held)
         {
-            if (held.Reply.Result.Hold is ReplyHold.UntilChanged watch) (_, _watchers) = (_watched.Add(watch.Row), _watchers + 1);
+            if (held.Reply.Result.Hold is ReplyHold.UntilChanged watch)
+            {
+                _ = _watched.Add(watch.Row);
+                _watchers++;
+            }
         }
         return taken;
     }

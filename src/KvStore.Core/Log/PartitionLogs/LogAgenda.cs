@@ -30,8 +30,12 @@ internal readonly record struct LogAgenda(
 
     public static LogAgenda Read(ref FieldReader reader)
     {
-        var (epoch, seal, sweptAt) = (reader.Epoch(), reader.Number(), reader.Epoch());
-        var (dueAt, verifyAt, bits) = (reader.Time(), reader.Time(), reader.Count(OutboxBit | ReservationsBit | FloorsBit));
+        var epoch = reader.Epoch();
+        var seal = reader.Number();
+        var sweptAt = reader.Epoch();
+        var dueAt = reader.Time();
+        var verifyAt = reader.Time();
+        var bits = reader.Count(OutboxBit | ReservationsBit | FloorsBit);
         return new LogAgenda(epoch, seal, sweptAt, dueAt, verifyAt, (bits & OutboxBit) != 0)
         {
             HasReservations = (bits & ReservationsBit) != 0,

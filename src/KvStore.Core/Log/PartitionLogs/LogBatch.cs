@@ -14,8 +14,13 @@ internal sealed class LogBatch
 
     private const int Format = 1, FormatWithOrigin = 2;
 
-    private LogBatch(RowWrite[] writes, LogAgenda agenda, bool isVerified, ReadOnlyMemory<byte> encoded) =>
-        (Writes, Agenda, IsVerified, Encoded) = (writes, agenda, isVerified, encoded);
+    private LogBatch(RowWrite[] writes, LogAgenda agenda, bool isVerified, ReadOnlyMemory<byte> encoded)
+    {
+        Writes = writes;
+        Agenda = agenda;
+        IsVerified = isVerified;
+        Encoded = encoded;
+    }
 
     public IReadOnlyList<RowWrite> Writes { get; }
 
@@ -52,7 +57,9 @@ internal sealed class LogBatch
         var format = reader.Count();
         reader.Require(format is Format or FormatWithOrigin);
         var origin = format == FormatWithOrigin ? LogHistory.Read(ref reader) : default;
-        var (agenda, isVerified, writes) = (LogAgenda.Read(ref reader), reader.Flag(), RowWrite.ReadAll(ref reader));
+        var agenda = LogAgenda.Read(ref reader);
+        var isVerified = reader.Flag();
+        var writes = RowWrite.ReadAll(ref reader);
         return reader.IsDone ? new LogBatch(writes, agenda, isVerified, bytes) { Origin = origin } : null;
     }
 

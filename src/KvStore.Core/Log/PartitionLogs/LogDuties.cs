@@ -53,7 +53,8 @@ internal sealed class LogDuties(LogMember member, LogLeader leader, PeerProgress
     public void OnReply(LogCall call, LogResult result)
     {
         if (call != _call) return;
-        (_call, _waitingSince) = (null, null);
+        _call = null;
+        _waitingSince = null;
         if (result.Answer is DecisionLedger.Closed closed)
             output.Effects.Add(new LogEffect.ReviewDecisions(closed.Before, closed.StoredBefore));
         // Repeated takeovers pause too: an outbox whose destination is down keeps its leader silent.
@@ -74,7 +75,8 @@ internal sealed class LogDuties(LogMember member, LogLeader leader, PeerProgress
         var isSweepDue = dueIn <= TimeSpan.Zero;
         if (!isSweepDue && !leader.ShouldSeal && (leader.IsActive || (state.Accepted.IsNone && !state.Agenda.HasOutbox)))
         {
-            (_waitingSince, NextTick) = (null, view.Now + dueIn);
+            _waitingSince = null;
+            NextTick = view.Now + dueIn;
             return;
         }
         var startAt = (_waitingSince ??= view.Now) + _pause + (leader.IsActive ? TimeSpan.Zero : Patience(view));
@@ -87,7 +89,8 @@ internal sealed class LogDuties(LogMember member, LogLeader leader, PeerProgress
     /// <summary>Without an open slot, there may be no leader to wait for.</summary>
     private TimeSpan Patience(in LogView view)
     {
-        var (rank, self) = (0, output.Self);
+        var rank = 0;
+        var self = output.Self;
         foreach (var node in view.List.AllPrimaries)
         {
             if (node == self) break;

@@ -54,7 +54,8 @@ internal readonly record struct LogHistory(ulong Hash, ReadOnlyMemory<byte> Auth
         var reader = new FieldReader(Authors);
         while (reader.IsValid && !reader.IsDone)
         {
-            var (first, author) = (reader.Number(), reader.Number());
+            var first = reader.Number();
+            var author = reader.Number();
             if (first <= slot) return author;
         }
         return null;

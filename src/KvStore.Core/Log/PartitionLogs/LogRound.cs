@@ -21,7 +21,8 @@ internal sealed class LogRound(LogMessage message, ImmutableArray<NodeId> member
     /// <summary>Counts a vote, and returns whether there is a majority.</summary>
     public bool Vote(NodeId voter)
     {
-        if (members.AsSpan().IndexOf(voter) is >= 0 and var index) _votes |= 1UL << index;
+        var index = members.AsSpan().IndexOf(voter);
+        if (index >= 0) _votes |= 1UL << index;
         return HasMajority = electorate.IsMajority(members, _votes);
     }
 
@@ -41,13 +42,18 @@ internal sealed class LogRound(LogMessage message, ImmutableArray<NodeId> member
             if ((asked & (1UL << i)) != 0 && (isHedged || view.IsUnsuspected(members[i]))) output.Send(members[i], message);
         }
         if (isHedged) NextTick = repliesAt + options.HedgeAfter;
-        else (NextTick, _pause) = (repliesAt + _pause, options.Doubled(_pause));
+        else
+        {
+            NextTick = repliesAt + _pause;
+            _pause = options.Doubled(_pause);
+        }
     }
 
     /// <summary>Returns this member and the nearest healthy ones that make a majority, or 0 if there are too few.</summary>
     private ulong NearestMajority(in LogView view, NodeId self)
     {
-        var chosen = members.AsSpan().IndexOf(self) is >= 0 and var own ? 1UL << own : 0;
+        var own = members.AsSpan().IndexOf(self);
+        var chosen = own >= 0 ? 1UL << own : 0;
         for (var left = ((1UL << members.Length) - 1) & ~chosen; !electorate.IsMajority(members, chosen);)
         {
             if (left == 0) return 0;

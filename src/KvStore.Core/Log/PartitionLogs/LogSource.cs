@@ -33,7 +33,8 @@ internal static class LogSource
         if (!state.IsComplete || (copyFrom is [] && !serve.MayBeginCopy)) copyFrom = null;
         if (hasGap && copyFrom is null) return nothing;
 
-        var (batches, end) = (new List<LogBatch>(), start);
+        var batches = new List<LogBatch>();
+        var end = start;
         var room = (long)options.FetchBytes;
         while (end.Slot < state.Applied.Slot && room > 0)
         {
@@ -54,7 +55,8 @@ internal static class LogSource
 
     public static RowPage ReadPage(IRowReader rows, byte[] from, int maxBytes)
     {
-        var (page, bytes) = (new List<Row>(), 0L);
+        var page = new List<Row>();
+        var bytes = 0L;
         foreach (var row in rows.Scan(RowRange.All with { Begin = from }))
         {
             if (bytes >= maxBytes) return new RowPage(from, page, row.Key);

@@ -71,7 +71,8 @@ internal sealed record LogState(RingEpoch Since)
     /// <summary>Whether fetched batches belong to another history.</summary>
     public bool Contradicts(LogMessage.Fetched fetched)
     {
-        var (batches, known) = (fetched.Batches, (long)Applied.Slot - (long)fetched.Start.Slot);
+        var batches = fetched.Batches;
+        var known = (long)Applied.Slot - (long)fetched.Start.Slot;
         if (batches.Count == 0 || known > batches.Count) return false;
         return known < 0 ? History.DiffersAt(Applied.Slot, batches[0].Origin)
             : known < batches.Count ? !batches[(int)known].Follows(this)
@@ -109,7 +110,11 @@ internal sealed record LogState(RingEpoch Since)
         fields.Number(ballot.Start);
     }
 
-    private static Ballot ReadBallot(ref FieldReader reader) => reader.Number() is > 0 and var round
-        ? new Ballot(reader.Epoch(), round, reader.Node(), (uint)reader.Count(uint.MaxValue))
-        : Ballot.None;
+    private static Ballot ReadBallot(ref FieldReader reader)
+    {
+        var round = reader.Number();
+        return round > 0
+            ? new Ballot(reader.Epoch(), round, reader.Node(), (uint)reader.Count(uint.MaxValue))
+            : Ballot.None;
+    }
 }

@@ -55,7 +55,8 @@ internal readonly record struct LogView(
     public bool LacksSpace()
     {
         if (IsDiskFull || IsFull is null) return IsDiskFull;
-        var (full, writable) = (0, 0);
+        var full = 0;
+        var writable = 0;
         foreach (var node in List.Primaries)
         {
             if (IsFull(node)) full++;

@@ -38,7 +38,9 @@ internal sealed class LogWriter(LogOutput output)
         Invariant.Check(reply is not LogMessage.Promise promise || promise.Ballot == state?.Promised);
         Invariant.Check(reply is not LogMessage.Accepted accepted || accepted.Ballot == state?.Accepted);
         var pending = new Pending(_gathered, _gatheredBytes + StoreOverhead, replyTo, reply);
-        (_gathered, _gatheredBytes, UnstoredBytes) = ([], 0, UnstoredBytes + pending.Bytes);
+        _gathered = [];
+        _gatheredBytes = 0;
+        UnstoredBytes += pending.Bytes;
         _inFlight.Enqueue(pending);
         output.Effects.Add(new LogEffect.Store(pending.Changes, state, Synced: synced || reply is not null));
     }
@@ -46,7 +48,8 @@ internal sealed class LogWriter(LogOutput output)
     public void OnStored()
     {
         var stored = _inFlight.Dequeue();
-        (UnstoredBytes, _completed) = (UnstoredBytes - stored.Bytes, _completed + 1);
+        UnstoredBytes -= stored.Bytes;
+        _completed++;
         if (stored.Reply is not null) output.Send(stored.ReplyTo, stored.Reply);
     }
 

@@ -36,7 +36,8 @@ internal sealed class Outbox
         _batch = batch;
         if (!batch.Rows.TryGet(RowKeys.OutboxTotals, out var value)) return;
         var reader = new FieldReader(value);
-        (_sequence, _bytes) = (reader.Number(), reader.Count());
+        _sequence = reader.Number();
+        _bytes = reader.Count();
         for (var count = reader.Items(); count > 0; count--)
             _queues.Add(new PartitionId((int)reader.Count()), (reader.Number(), reader.Number()));
     }
@@ -76,7 +77,9 @@ internal sealed class Outbox
         }
         var entry = change.Encode();
         _batch.Rows.Put(RowKeys.OutboxEntry(destination, last), entry);
-        (_queues[destination], _bytes, _isChanged) = ((first, last), _bytes + entry.Length, true);
+        _queues[destination] = (first, last);
+        _bytes += entry.Length;
+        _isChanged = true;
         return new OutboxMark(destination, last);
     }
 
@@ -86,7 +89,8 @@ internal sealed class Outbox
         var left = MaxRemovals;
         foreach (var (destination, (first, last)) in _queues.ToArray())
         {
-            var (next, end) = (first, Math.Min(last, delivered.GetValueOrDefault(destination)));
+            var next = first;
+            var end = Math.Min(last, delivered.GetValueOrDefault(destination));
             for (; next <= end && left > 0 && !_batch.HasReadEnough; next++, left--)
             {
                 var place = next;
@@ -103,7 +107,9 @@ internal sealed class Outbox
     /// <summary>Returns the oldest entries of a destination that follow a number. There must be one.</summary>
     public OutboxDelivery DeliveryTo(PartitionId destination, ulong after)
     {
-        var (entries, bytes, (first, last)) = (new List<OutboxEntry>(), 0L, _queues[destination]);
+        var entries = new List<OutboxEntry>();
+        var bytes = 0L;
+        var (first, last) = _queues[destination];
         for (var next = Math.Max(first, after + 1); next <= last && bytes < DeliveryBytes; next++)
         {
             var change = Read(destination, ref next);
@@ -127,7 +133,8 @@ internal sealed class Outbox
             fields.Number(last);
         }
         _batch.Rows.Put(RowKeys.OutboxTotals, fields.Written);
-        (_batch.Agenda, _isChanged) = (_batch.Agenda with { HasOutbox = _queues.Count > 0 }, false);
+        _batch.Agenda = _batch.Agenda with { HasOutbox = _queues.Count > 0 };
+        _isChanged = false;
     }
 
     /// <summary>Follows a jump, and then changes the number to that of the entry.</summary>

@@ -29,13 +29,21 @@ internal sealed record OutboxDelivery(
 
     public static OutboxDelivery Read(ref FieldReader reader, ILogExtension? extension)
     {
-        var (since, source, destination) = (reader.Epoch(), reader.Partition(), reader.Partition());
-        var (entries, stores, scans) = (new OutboxEntry[reader.Items()], false, false);
+        var since = reader.Epoch();
+        var source = reader.Partition();
+        var destination = reader.Partition();
+        var entries = new OutboxEntry[reader.Items()];
+        var stores = false;
+        var scans = false;
         for (var i = 0; i < entries.Length; i++)
         {
             entries[i] = new OutboxEntry(reader.Number(), reader.Bytes());
             var change = DeferredChange.Decode(entries[i].Change, extension);
-            if (reader.Require(change is not null)) (stores, scans) = (stores || change!.MayStoreValue, scans || change!.Scans);
+            if (reader.Require(change is not null))
+            {
+                stores = stores || change!.MayStoreValue;
+                scans = scans || change!.Scans;
+            }
         }
         return new OutboxDelivery(since, source, destination, entries) { StoresNoValue = !stores, HasScan = scans };
     }
@@ -64,10 +72,11 @@ internal sealed record OutboxDelivery(
     }
 
     /// <summary>Returns the part of the delivery that its destination has applied.</summary>
-    public OutboxDelivery AppliedBy(ReadOnlyMemory<byte> reply) =>
-        new FieldReader(reply).Count(Entries.Count - 1) is > 0 and var left
-            ? this with { Entries = [.. Entries.SkipLast((int)left)] }
-            : this;
+    public OutboxDelivery AppliedBy(ReadOnlyMemory<byte> reply)
+    {
+        var left = new FieldReader(reply).Count(Entries.Count - 1);
+        return left > 0 ? this with { Entries = [.. Entries.SkipLast((int)left)] } : this;
+    }
 
     protected override void Write(FieldBuffer fields)
     {

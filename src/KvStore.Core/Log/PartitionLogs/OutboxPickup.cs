@@ -28,7 +28,9 @@ internal sealed record OutboxPickup(
         var outbox = batch.Outbox;
         if (MustRemove || !batch.Rows.IsEmpty) outbox.Remove(Delivered);
         outbox.Flush();
-        var (newest, deliveries, start) = (outbox.Newest, new List<OutboxDelivery>(), 0);
+        var newest = outbox.Newest;
+        var deliveries = new List<OutboxDelivery>();
+        var start = 0;
         while (start < newest.Length && newest[start].Destination.Value < First.Value) start++;
         for (var i = 0; i < newest.Length && deliveries.Count < Room; i++)
         {

@@ -54,7 +54,8 @@ internal sealed class OutboxRelay(LogMember member, LogOptions options, LogOutpu
     public void OnBatch(BatchEvaluation evaluation, TimeSpan now)
     {
         if (evaluation.PickedUp is not { } result) return;
-        (_newest, Bytes) = (result.Newest, result.Bytes);
+        _newest = result.Newest;
+        Bytes = result.Bytes;
         // A removal that found nothing is repeated only after the next delivery.
         if (evaluation.Batch is not null) _removeAt = now + options.ResendAfter;
         else if (evaluation.Pickup.MustRemove && evaluation.Pickup.Delivered == _delivered) _removeAt = null;

@@ -39,7 +39,8 @@ internal sealed class ParkedCalls(LogOutput output)
     {
         LogCall[] calls = [.. _calls];
         _calls.Clear();
-        (_firstDeadline, _lookAt) = (TimeSpan.MaxValue, null);
+        _firstDeadline = TimeSpan.MaxValue;
+        _lookAt = null;
         return calls;
     }
 

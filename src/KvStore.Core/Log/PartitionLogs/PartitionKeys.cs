@@ -27,11 +27,16 @@ internal static class PartitionKeys
     private static BucketKey[] Search(int partitionCount)
     {
         var keys = new BucketKey[partitionCount];
-        for (var (number, missing) = (0, partitionCount); missing > 0; number++)
+        var missing = partitionCount;
+        for (var number = 0; missing > 0; number++)
         {
             var key = new BucketKey(Bucket, Key.Of(number.ToString(CultureInfo.InvariantCulture)));
             ref var found = ref keys[Token.Of(key).PartitionOf(partitionCount).Value];
-            if (found.Key.IsNone) (found, missing) = (key, missing - 1);
+            if (found.Key.IsNone)
+            {
+                found = key;
+                missing--;
+            }
         }
         return keys;
     }

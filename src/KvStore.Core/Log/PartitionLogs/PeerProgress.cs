@@ -35,7 +35,8 @@ internal sealed class PeerProgress(LogMember member, LogOptions options, LogOutp
     /// <summary>Whether the peer lacks so few batches that the reserve of a full disk can take them.</summary>
     public bool IsClose(NodeId peer)
     {
-        var (reported, promised) = (_known.GetValueOrDefault(peer).Applied, _promisedAt.GetValueOrDefault(peer));
+        var reported = _known.GetValueOrDefault(peer).Applied;
+        var promised = _promisedAt.GetValueOrDefault(peer);
         var applied = reported.Slot > promised.Slot ? reported : promised;
         return applied.Slot >= member.State.Previous.Slot || IsWithin(applied, options.BatchBytes);
     }
@@ -58,8 +59,11 @@ internal sealed class PeerProgress(LogMember member, LogOptions options, LogOutp
         _known.TryGetValue(peer, out var known) && known.IsComplete && known.Applied.Slot >= slot;
 
     /// <summary>Whether the peer lacks more than the last batch. Only the leader of that batch can tell.</summary>
-    public bool IsBehind(NodeId peer) =>
-        member.ChosenAt.Node == output.Self && member.State.Applied.Slot is > 1 and var slot && !HasApplied(peer, slot - 1);
+    public bool IsBehind(NodeId peer)
+    {
+        var slot = member.State.Applied.Slot;
+        return member.ChosenAt.Node == output.Self && slot > 1 && !HasApplied(peer, slot - 1);
+    }
 
     /// <summary>Returns the position after which some member that is not too far behind needs the batches.</summary>
     public LogPosition NeededByMembers(in LogView view)
@@ -87,7 +91,11 @@ internal sealed class PeerProgress(LogMember member, LogOptions options, LogOutp
         return position;
     }
 
-    public void AnnounceAt(TimeSpan time) => (NextTick, _pause) = (time, options.ResendAfter);
+    public void AnnounceAt(TimeSpan time)
+    {
+        NextTick = time;
+        _pause = options.ResendAfter;
+    }
 
     /// <summary>Brings a pending announcement forward for a new leader, which then need not fetch the last batch.</summary>
     public void AnnounceTo(NodeId peer)

@@ -121,7 +121,8 @@ internal sealed class RecentReplies
             batch.SweepBy(ChangedAt + WindowMilliseconds);
         }
         if (call.Settled is not { } settled) return;
-        if (IndexOfSender(call.Request.Session) is >= 0 and var sender)
+        var sender = IndexOfSender(call.Request.Session);
+        if (sender >= 0)
         {
             settled = Math.Max(settled, Settled[sender].Sequence);
             Settled.RemoveAt(sender);
@@ -139,10 +140,13 @@ internal sealed class RecentReplies
             foreach (var entry in Entries.Where(entry => entry.Request.Session == Settled[0].Session))
                 EvictedUnsettledVersion = Math.Max(EvictedUnsettledVersion, entry.Version);
         }
-        var (unsettled, others, kept) = (0, 0, Entries.Count);
+        var unsettled = 0;
+        var others = 0;
+        var kept = Entries.Count;
         for (var i = Entries.Count - 1; i >= 0; i--)
         {
-            var (entry, sender) = (Entries[i], IndexOfSender(Entries[i].Request.Session));
+            var entry = Entries[i];
+            var sender = IndexOfSender(Entries[i].Request.Session);
             var isSettled = sender >= 0 && entry.Request.Sequence <= Settled[sender].Sequence;
             if (!isSettled && (sender >= 0 ? ++unsettled <= MaxUnsettled : ++others <= MaxRecent))
             {
@@ -168,7 +172,8 @@ internal sealed class RecentReplies
     {
         Entries.Clear();
         Settled.Clear();
-        (EvictedVersion, EvictedUnsettledVersion) = (0, 0);
+        EvictedVersion = 0;
+        EvictedUnsettledVersion = 0;
     }
 
     private int IndexOfSender(ulong session)

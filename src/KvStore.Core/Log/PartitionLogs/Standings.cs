@@ -46,7 +46,8 @@ internal sealed class Standings(LogMember member, LogOptions options, LogOutput 
 
     public void OnStanding(NodeId from, LogMessage.Standing standing, in LogView view)
     {
-        var (own, theirs) = (member.State.Applied.Slot, standing.State.Applied.Slot);
+        var own = member.State.Applied.Slot;
+        var theirs = standing.State.Applied.Slot;
         // Only the member that is behind can compare the hash in the next batch.
         if (member.State.Contradicts(standing.State) || (standing.RefutedSlot == own && theirs < own))
             OnDifference(from, theirs, view);
@@ -84,7 +85,10 @@ internal sealed class Standings(LogMember member, LogOptions options, LogOutput 
     {
         if (_foreign.Count == 0 && !member.State.Abstains)
         {
-            (NextTick, IsDisputed, IsOutvoted, _rewindAfter) = (null, false, false, null);
+            NextTick = null;
+            IsDisputed = false;
+            IsOutvoted = false;
+            _rewindAfter = null;
             _latest.Clear();
             return;
         }
@@ -94,7 +98,9 @@ internal sealed class Standings(LogMember member, LogOptions options, LogOutput 
         var mayGiveUp = IsOutvoted && RequireRewind(member.State.Agenda.Epoch, view);
         if (NextTick is null || _askedIn != view.Ring.Epoch || (IsOutvoted && !wasOutvoted)) _pause = options.ResendAfter;
         else if (view.Now < NextTick) return;
-        (NextTick, _pause, _askedIn) = (view.Now + _pause, options.Doubled(_pause), view.Ring.Epoch);
+        NextTick = view.Now + _pause;
+        _pause = options.Doubled(_pause);
+        _askedIn = view.Ring.Epoch;
         foreach (var node in view.List.AllPrimaries)
         {
             if (view.IsUnsuspected(node)) Send(node, view, wantsReply: true, open: null);
@@ -113,7 +119,9 @@ internal sealed class Standings(LogMember member, LogOptions options, LogOutput 
         {
             if (!view.List.IsPrimary(node) || view.Ring.IsLost(node)) _foreign.Remove(node);
         }
-        var (allies, rivals, half) = (0, new List<LogState>(), view.List.Primaries.Length / 2);
+        var allies = 0;
+        var rivals = new List<LogState>();
+        var half = view.List.Primaries.Length / 2;
         foreach (var node in view.List.Primaries)
         {
             if ((node == output.Self ? member.State : _latest.GetValueOrDefault(node)?.State) is not { Abstains: false } state)

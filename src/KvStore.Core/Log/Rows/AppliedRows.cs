@@ -12,7 +12,11 @@ internal sealed class AppliedRows : IRowReader
     private readonly IReadOnlyList<RowWrite>[] _changes;
     private RowDraft? _indexed;
 
-    private AppliedRows(IRowReader stored, IReadOnlyList<RowWrite>[] changes) => (_stored, _changes) = (stored, changes);
+    private AppliedRows(IRowReader stored, IReadOnlyList<RowWrite>[] changes)
+    {
+        _stored = stored;
+        _changes = changes;
+    }
 
     private RowDraft Indexed => _indexed ??= RowDraft.Of(_stored, _changes);
 

@@ -27,7 +27,8 @@ internal sealed class BucketRows
     public BucketRows(BucketDefinition bucket)
     {
         var name = bucket.Name.Value;
-        (Bucket, _prefix) = (bucket, new byte[1 + name.Length + 1 + EpochSize]);
+        Bucket = bucket;
+        _prefix = new byte[1 + name.Length + 1 + EpochSize];
         _prefix[0] = RowKeys.BucketSpace;
         Encoding.ASCII.GetBytes(name, _prefix.AsSpan(1));
         BinaryPrimitives.WriteUInt32BigEndian(_prefix.AsSpan(^EpochSize), bucket.CreatedAt.Generation);
@@ -127,7 +128,8 @@ internal sealed class BucketRows
     /// <summary>Parses the key of a row in <see cref="SortedRows"/>.</summary>
     public (Key PartitionKey, byte[] SortKey) ReadSorted(byte[] row)
     {
-        var (start, length) = (_prefix.Length + 3, BinaryPrimitives.ReadUInt16BigEndian(row.AsSpan(_prefix.Length + 1)));
+        var start = _prefix.Length + 3;
+        var length = BinaryPrimitives.ReadUInt16BigEndian(row.AsSpan(_prefix.Length + 1));
         return (Key.Create(row.AsMemory(start, length)), row[(start + length)..]);
     }
 

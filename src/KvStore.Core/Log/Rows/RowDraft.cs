@@ -71,7 +71,8 @@ internal sealed class RowDraft(IRowReader below) : IRowReader
         var own = _rows.Values.Where(write => write.Kind == RowWriteKind.Put && range.Contains(write.Key)).ToArray();
         var sign = descending ? -1 : 1;
         Array.Sort(own, (a, b) => sign * KeyOrder.Instance.Compare(a.Key, b.Key));
-        var (next, parts) = (0, Remaining(range));
+        var next = 0;
+        var parts = Remaining(range);
         if (descending) parts.Reverse();
         foreach (var row in parts.SelectMany(part => below.Scan(part, descending)))
         {

@@ -14,7 +14,8 @@ internal sealed record GetRows(BucketKey PartitionKey, IReadOnlyList<byte[]> Sor
 
     public static GetRows Read(ref FieldReader reader)
     {
-        var (partitionKey, sortKeys) = (ReadPartitionKey(ref reader), new byte[ReadCount(ref reader)][]);
+        var partitionKey = ReadPartitionKey(ref reader);
+        var sortKeys = new byte[ReadCount(ref reader)][];
         for (var i = 0; i < sortKeys.Length; i++) sortKeys[i] = ReadSortKey(ref reader);
         return new GetRows(partitionKey, sortKeys);
     }

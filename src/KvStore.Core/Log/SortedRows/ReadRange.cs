@@ -46,9 +46,12 @@ internal sealed record ReadRange(BucketKey PartitionKey, byte[] From, byte[]? To
 
     protected override LogResult Run(BatchContext batch, BucketRows bucket, in CallIdentity call)
     {
-        var (key, prefix) = (PartitionKey.Key, bucket.Sorted(PartitionKey.Key, []));
+        var key = PartitionKey.Key;
+        var prefix = bucket.Sorted(PartitionKey.Key, []);
         var range = new RowRange(bucket.Sorted(key, From), To is null ? RowRange.WithPrefix(prefix).End : bucket.Sorted(key, To));
-        var (reply, count, hasMore) = (new FieldBuffer(), 0, false);
+        var reply = new FieldBuffer();
+        var count = 0;
+        var hasMore = false;
         foreach (var row in batch.Rows.Scan(range, Descending))
         {
             if (hasMore = count++ == Limit || reply.Written.Length >= PageBytes) break;

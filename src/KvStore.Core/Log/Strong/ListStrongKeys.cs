@@ -44,7 +44,10 @@ internal sealed record ListStrongKeys(BucketName Bucket, ScanPosition From, int 
             return LogResult.Parked(this with { Awaited = awaited });
         batch.Flush();
         if (batch.Keys.In(Bucket) is not { } bucket) return LogResult.NotDone(CommandFailure.StaleRing);
-        var (reply, listed, records, bytes) = (new FieldBuffer(), 0, 0, 0L);
+        var reply = new FieldBuffer();
+        var listed = 0;
+        var records = 0;
+        var bytes = 0L;
         ScanPosition? last = null, next = null;
         foreach (var row in batch.Rows.Scan(bucket.Rows.Records(From.First)))
         {
@@ -55,7 +58,9 @@ internal sealed record ListStrongKeys(BucketName Bucket, ScanPosition From, int 
                 next = position;
                 break;
             }
-            (last, records, bytes) = (position, records + 1, bytes + row.Key.Length + row.Value.Length);
+            last = position;
+            records++;
+            bytes += row.Key.Length + row.Value.Length;
             if (StagingKeys.Contains(name.Span)) continue;
             var value = StrongRecord.Decode(row.Value).Value;
             if (!value.Exists || value.IsExpiredAt(batch.Time.ExpiryTime) || (Only ?? value.Type) != value.Type) continue;

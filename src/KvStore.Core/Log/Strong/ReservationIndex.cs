@@ -112,5 +112,9 @@ internal sealed class ReservationIndex
         foreach (var hash in reservation.KeyHashes) _holders[(reservation.Key.Bucket, hash)] = reservation.Transaction.Id;
     }
 
-    private void OnChanged() => (_isChanged, _batch.Agenda) = (true, _batch.Agenda with { HasReservations = _all.Count > 0 });
+    private void OnChanged()
+    {
+        _isChanged = true;
+        _batch.Agenda = _batch.Agenda with { HasReservations = _all.Count > 0 };
+    }
 }

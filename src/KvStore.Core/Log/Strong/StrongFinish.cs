@@ -34,7 +34,8 @@ internal sealed class StrongFinish(TransactionStep step) : IRowFunction
 
     private static void Apply(BatchContext batch, StrongReservation held, Finished answer)
     {
-        var (bucket, result) = (batch.Keys.In(held.Key.Bucket)!, held.ResultIn(batch.Rows));
+        var bucket = batch.Keys.In(held.Key.Bucket)!;
+        var result = held.ResultIn(batch.Rows);
         if (result.Count == 0) batch.Warn($"Transaction {held.Transaction.Id} is committed, but its part at {held.Key} is lost");
         try
         {

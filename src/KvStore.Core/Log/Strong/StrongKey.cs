@@ -26,16 +26,25 @@ internal sealed class StrongKey
 
     public StrongKey(Key name, BucketRows bucket, BatchContext batch, RowPages pages)
     {
-        (Name, _bucket, _pages, _row) = (name, bucket, pages, bucket.Record(name));
+        Name = name;
+        _bucket = bucket;
+        _pages = pages;
+        _row = bucket.Record(name);
         HasRecord = batch.Rows.TryGet(_row, out var bytes);
         batch.BytesRead += bytes.Length;
         _record = bytes;
         if (!HasRecord) _replies = new RecentReplies();
-        else if (StrongRecord.StringIn(bytes) is { } text) (_stored, _storedDueAt) = (text, text.EndsAt);
+        else if (StrongRecord.StringIn(bytes) is { } text)
+        {
+            _stored = text;
+            _storedDueAt = text.EndsAt;
+        }
         else
         {
             var record = StrongRecord.Decode(bytes, cells => cells.On(_pages, new BucketKey(_bucket.Bucket.Name, Name)));
-            (_stored, _storedDueAt, _replies) = (record.Value, record.DueAt, record.Replies);
+            _stored = record.Value;
+            _storedDueAt = record.DueAt;
+            _replies = record.Replies;
         }
         _hasStringRow = _stored.OmittedBytes > 0;
         Value = _stored;
@@ -99,8 +108,13 @@ internal sealed class StrongKey
     /// <summary>Records that its stored pages belong to another key from this batch on.</summary>
     public void OnPagesTaken() => _arePagesTaken = true;
 
-    public void Set(in StrongValue value, RecentReplies? replies = null) =>
-        (Value, Replies, HasRecord, IsChanged) = (value, replies ?? Replies, true, true);
+    public void Set(in StrongValue value, RecentReplies? replies = null)
+    {
+        Value = value;
+        Replies = replies ?? Replies;
+        HasRecord = true;
+        IsChanged = true;
+    }
 
     /// <summary>Replaces the value with a tombstone.</summary>
     public void Expire(BatchContext batch)
@@ -110,12 +124,19 @@ internal sealed class StrongKey
     }
 
     /// <summary>Removes the tombstone.</summary>
-    public void Forget() => (Value, Replies, HasRecord, IsChanged) = (default, new RecentReplies(), false, true);
+    public void Forget()
+    {
+        Value = default;
+        Replies = new RecentReplies();
+        HasRecord = false;
+        IsChanged = true;
+    }
 
     /// <summary>Writes the changes, and returns the change of the bucket's totals.</summary>
     public KeyTotals Flush(BatchContext batch)
     {
-        var (rows, value) = (batch.Rows, Value);
+        var rows = batch.Rows;
+        var value = Value;
         if (value.Members is not null || LargeCells is not null) value = value with { Members = WritePages(batch) };
         // A tombstone stays for the whole window, even if its change is recorded with another key of the command.
         if (!value.Exists) Replies.ChangedAt = Math.Max(Replies.ChangedAt, batch.Time.RecordTime);
@@ -124,7 +145,9 @@ internal sealed class StrongKey
         if (HasRecord) rows.Put(_row, record.Encode());
         else rows.Delete(_row);
 
-        var (before, after, dueAt) = (TotalsOf(_stored), TotalsOf(value), HasRecord ? record.DueAt : 0);
+        var before = TotalsOf(_stored);
+        var after = TotalsOf(value);
+        var dueAt = HasRecord ? record.DueAt : 0;
         if (_storedDueAt != 0 && _storedDueAt != dueAt) rows.Delete(_bucket.Due(_storedDueAt, Name));
         if (dueAt != 0 && (dueAt != _storedDueAt || before != after))
         {

@@ -80,7 +80,8 @@ internal sealed class StrongPart(TransactionStep step, StrongFunction commands) 
 
     private bool TryWrite(FieldBuffer result, BatchContext batch, StrongKey[] keys, StrongValue?[] changes)
     {
-        var (pages, commitBytes) = (batch.Keys.In(Bucket)!.Pages, 0L);
+        var pages = batch.Keys.In(Bucket)!.Pages;
+        var commitBytes = 0L;
         try
         {
             for (var i = 0; i < keys.Length && commitBytes <= MaxCommitBytes; i++)

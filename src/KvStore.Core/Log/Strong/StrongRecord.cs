@@ -31,7 +31,11 @@ internal readonly record struct StrongValue(ulong Version, bool Exists, ReadOnly
     /// <summary>The expiry, or that of a hash's last field if it is earlier; 0 for never.</summary>
     public long EndsAt => ExpiryTimes.Earlier(ExpiresAt, Members?.EndsAt ?? 0);
 
-    public bool IsExpiredAt(long time) => EndsAt is not 0 and var end && end <= time;
+    public bool IsExpiredAt(long time)
+    {
+        var end = EndsAt;
+        return end != 0 && end <= time;
+    }
 
     /// <summary>Returns the value with the string that its record has omitted, if any.</summary>
     /// <exception cref="RowsUnavailableException">The string's row is missing, or has another length.</exception>

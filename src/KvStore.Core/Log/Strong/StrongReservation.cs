@@ -39,8 +39,12 @@ internal sealed record StrongReservation(
         var fields = new FieldReader(bytes);
         while (fields.IsValid && !fields.IsDone)
         {
-            var (name, round, stamp) = (TransactionName.Read(ref fields), (int)fields.Count(int.MaxValue), fields.Number());
-            var (key, epoch, hashes) = (new BucketKey(fields.Bucket(), fields.Key()), fields.Epoch(), new ulong[fields.Items()]);
+            var name = TransactionName.Read(ref fields);
+            var round = (int)fields.Count(int.MaxValue);
+            var stamp = fields.Number();
+            var key = new BucketKey(fields.Bucket(), fields.Key());
+            var epoch = fields.Epoch();
+            var hashes = new ulong[fields.Items()];
             for (var i = 0; i < hashes.Length; i++) hashes[i] = fields.Number();
             all.Add(new StrongReservation(name, round, stamp, key, epoch, hashes, fields.Flag()));
         }

@@ -25,7 +25,8 @@ internal sealed class StrongSweep : IRowFunction
         batch.Flush();
         var isAfterDrop = batch.Ring.Buckets.GoneSince(batch.Agenda.SweptAt) is not null;
         batch.Agenda = batch.Agenda with { DueAt = 0, SweptAt = isAfterDrop ? batch.Ring.Epoch : batch.Agenda.SweptAt };
-        var (rest, keysLeft) = (RowKeys.Buckets, MaxKeys);
+        var rest = RowKeys.Buckets;
+        var keysLeft = MaxKeys;
         while (batch.Rows.Scan(rest).FirstOrDefault().Key is { } first)
         {
             var (name, rows) = BucketRows.OwnerOf(first);

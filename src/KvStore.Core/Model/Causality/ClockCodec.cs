@@ -55,7 +55,8 @@ internal static class ClockCodec
         var bytes = source;
         if (bytes.Length < MaxVarint)
             return TryReadBytewise(ref source, out value);
-        if (bytes[1] is > 0 and < 0x80 and var high)
+        var high = bytes[1];
+        if (high is > 0 and < 0x80)
         {
             value = (uint)((bytes[0] & 0x7F) | (high << 7));
             source = bytes[2..];

@@ -23,7 +23,11 @@ internal sealed class CounterLease
     public CounterLease(Incarnation incarnation, ulong next, ulong end, ulong block)
     {
         Invariant.Check(next > 0 && block > 1);
-        (Incarnation, _next, _end, _requestedEnd, Block) = (incarnation, next, end, end, block);
+        Incarnation = incarnation;
+        _next = next;
+        _end = end;
+        _requestedEnd = end;
+        Block = block;
     }
 
     /// <summary>The incarnation that owns the counters.</summary>

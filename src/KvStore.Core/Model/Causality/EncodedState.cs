@@ -20,7 +20,8 @@ internal struct EncodedState
     {
         if (!MemoryMarshal.TryGetArray(bytes, out var segment))
             return;
-        (_start, _length) = (segment.Offset, segment.Count);
+        _start = segment.Offset;
+        _length = segment.Count;
         _array = segment.Array;
     }
 }

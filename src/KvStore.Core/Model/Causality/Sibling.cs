@@ -19,7 +19,8 @@ public sealed class Sibling
     internal Sibling(Dot dot, ReadOnlyMemory<byte> value, bool isTombstone)
     {
         Invariant.Check(dot.Counter > 0);
-        (Dot, Value) = (dot, value);
+        Dot = dot;
+        Value = value;
         if (isTombstone) Rare.IsTombstone = true;
     }
 
@@ -29,9 +30,14 @@ public sealed class Sibling
     }
 
     private Sibling(Sibling source, ReadOnlyMemory<byte> value)
-        : this(source.Dot, value, source.IsTombstone) =>
-        (Request, Timestamp, ExpiresAt, TouchedAt, Part) =
-            (source.Request, source.Timestamp, source.ExpiresAt, source.TouchedAt, source.Part);
+        : this(source.Dot, value, source.IsTombstone)
+    {
+        Request = source.Request;
+        Timestamp = source.Timestamp;
+        ExpiresAt = source.ExpiresAt;
+        TouchedAt = source.TouchedAt;
+        Part = source.Part;
+    }
 
     /// <summary>The write that made it.</summary>
     public Dot Dot { get; }
@@ -112,7 +118,12 @@ public sealed class Sibling
     /// Whether it is a tombstone or has expired. The expiry is replicated with the version, and an expired version keeps its dot,
     /// so replicas stay equal even if they notice the expiry at different times.
     /// </summary>
-    public bool IsDeadAt(long wallMilliseconds) => IsTombstone || (EndsAt is not 0 and var end && end <= wallMilliseconds);
+    public bool IsDeadAt(long wallMilliseconds)
+    {
+        if (IsTombstone) return true;
+        var end = EndsAt;
+        return end != 0 && end <= wallMilliseconds;
+    }
 
     /// <summary>Returns the same version with this metadata.</summary>
     public Sibling With(RequestId request, HybridTimestamp timestamp, long expiresAt) =>

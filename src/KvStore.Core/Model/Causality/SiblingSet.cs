@@ -29,7 +29,11 @@ public sealed class SiblingSet
     private ulong _hash;
 
     /// <summary>The clock must cover the sibling.</summary>
-    internal SiblingSet(VersionVector context, Sibling only) => (Context, _only) = (context, only);
+    internal SiblingSet(VersionVector context, Sibling only)
+    {
+        Context = context;
+        _only = only;
+    }
 
     private SiblingSet(VersionVector context, Sibling[] siblings)
     {
@@ -123,7 +127,8 @@ public sealed class SiblingSet
     {
         if (_siblings is null)
             return _only.Dot == dot ? _only : null;
-        var (from, to) = (0, _siblings.Length);
+        var from = 0;
+        var to = _siblings.Length;
         while (from < to)
         {
             var middle = (from + to) / 2;

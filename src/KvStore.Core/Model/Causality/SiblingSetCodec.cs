@@ -85,7 +85,8 @@ internal static class SiblingSetCodec
         var rest = source.Span;
         if (rest.IsEmpty || rest[0] is not (Format or ObjectFormat))
             return false;
-        var (format, isCanonical) = (rest[0], true);
+        var format = rest[0];
+        var isCanonical = true;
         rest = rest[1..];
         var clock = rest;
         if (!ClockCodec.TryReadVector(ref rest, out var context))

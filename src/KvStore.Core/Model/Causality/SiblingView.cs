@@ -34,7 +34,8 @@ internal static class SiblingView
             return siblings[0].IsDeadAt(wallMilliseconds) ? [] : [siblings[0]];
         if (policy == ConflictPolicy.LastWriterWins)
             return Latest(set) is { } latest && !latest.IsDeadAt(wallMilliseconds) ? [latest] : [];
-        var (shown, operations) = (new List<Sibling>(siblings.Length), new HashSet<RequestId>());
+        var shown = new List<Sibling>(siblings.Length);
+        var operations = new HashSet<RequestId>();
         foreach (var sibling in siblings)
         {
             if (!sibling.IsDeadAt(wallMilliseconds) && (sibling.Request.IsNone || operations.Add(sibling.Request)))

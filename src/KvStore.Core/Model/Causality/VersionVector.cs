@@ -105,7 +105,8 @@ public sealed class VersionVector : IEquatable<VersionVector>
         int i = 0, j = 0, n = 0;
         while (i < Entries.Length && j < other.Entries.Length)
         {
-            var (mine, theirs) = (Entries[i], other.Entries[j]);
+            var mine = Entries[i];
+            var theirs = other.Entries[j];
             var order = mine.Incarnation.CompareTo(theirs.Incarnation);
             joined[n++] = order < 0 || (order == 0 && mine.Counter >= theirs.Counter) ? mine : theirs;
             i += order <= 0 ? 1 : 0;

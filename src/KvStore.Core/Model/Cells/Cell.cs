@@ -69,7 +69,8 @@ internal sealed class Cell(
     {
         using var left = ours.GetEnumerator();
         using var right = theirs.GetEnumerator();
-        var (hasLeft, hasRight) = (left.MoveNext(), right.MoveNext());
+        var hasLeft = left.MoveNext();
+        var hasRight = right.MoveNext();
         while (hasLeft || hasRight)
         {
             var order = !hasLeft ? 1 : !hasRight ? -1 : left.Current.Name.Span.SequenceCompareTo(right.Current.Name.Span);

@@ -36,7 +36,8 @@ internal static class CellCodec
 
     internal static long MaxSize(ReadOnlySpan<Cell> cells)
     {
-        var (size, last) = ((long)ClockCodec.MaxVarint, CellWrite.None);
+        var size = (long)ClockCodec.MaxVarint;
+        var last = CellWrite.None;
         foreach (var cell in cells)
         {
             size += cell.Bytes;
@@ -53,7 +54,8 @@ internal static class CellCodec
     {
         writer.Count(cells.Length);
         if (cells.IsEmpty) return;
-        var (writers, last) = (new List<Incarnation>(capacity: 1), CellWrite.None);
+        var writers = new List<Incarnation>(capacity: 1);
+        var last = CellWrite.None;
         foreach (var cell in cells)
         {
             writer.Bytes(cell.Name);
@@ -101,8 +103,11 @@ internal static class CellCodec
 
     internal static Cell[] Read(ref FieldReader reader)
     {
-        if (reader.Items() is not (> 0 and var count)) return [];
-        var (cells, writers, last) = (new Cell[count], new List<Incarnation>(capacity: 1), CellWrite.None);
+        var count = reader.Items();
+        if (count == 0) return [];
+        var cells = new Cell[count];
+        var writers = new List<Incarnation>(capacity: 1);
+        var last = CellWrite.None;
         for (var i = 0; i < count; i++)
         {
             cells[i] = ReadVersions(ref reader, reader.Bytes(), writers, ref last, MaxVersions);
@@ -114,7 +119,8 @@ internal static class CellCodec
     private static Cell ReadVersions(
         ref FieldReader reader, ReadOnlyMemory<byte> name, List<Incarnation> writers, ref CellWrite last, int max)
     {
-        var (first, expiresAt) = (reader.Count(ExpiryMarker(writers) + Inherited), 0L);
+        var first = reader.Count(ExpiryMarker(writers) + Inherited);
+        var expiresAt = 0L;
         var inheritedHash = 0UL;
         if (first == ExpiryMarker(writers) + Inherited)
         {
@@ -123,7 +129,10 @@ internal static class CellCodec
         }
         var touchedAt = new HybridTimestamp(first > ExpiryMarker(writers) ? reader.Number() : 0);
         if (first >= ExpiryMarker(writers))
-            (expiresAt, first) = (reader.Count(Member.MaxExpiry), reader.Count(ExpiryMarker(writers) - 1));
+        {
+            expiresAt = reader.Count(Member.MaxExpiry);
+            first = reader.Count(ExpiryMarker(writers) - 1);
+        }
         var (by, more) = Math.DivRem((int)first, 2);
         if (by > 0)
         {
@@ -131,7 +140,8 @@ internal static class CellCodec
             if (by == 1) writers.Add(dot.Incarnation);
             last = new CellWrite(dot, new HybridTimestamp(unchecked(last.Timestamp.Value + (ulong)reader.Signed())));
         }
-        var (write, value) = (last, reader.Bytes());
+        var write = last;
+        var value = reader.Bytes();
         var earlier = more == 1 && reader.Require(max > 1) ? ReadVersions(ref reader, name, writers, ref last, max - 1) : null;
 
         // A rename gives all versions of a cell its own dot.

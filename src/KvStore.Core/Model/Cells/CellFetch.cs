@@ -29,7 +29,12 @@ internal sealed class CellFetch
 
     internal CellFetch(BucketKey key, LargeMerge merge, IPageStore store, long stepBytes)
     {
-        (Key, Cause, _merge, _cells, _store, _stepBytes) = (key, merge.Arriving, merge, merge.Held.Cells, store, stepBytes);
+        Key = key;
+        Cause = merge.Arriving;
+        _merge = merge;
+        _cells = merge.Held.Cells;
+        _store = store;
+        _stepBytes = stepBytes;
         if (!Cause.Cells.IsLarge) QueueAllCells();
         else for (var type = ObjectType.Hash; type < ObjectType.Stream; type++) _toQuery.Push(new CellRange(type));
     }
@@ -79,7 +84,8 @@ internal sealed class CellFetch
         {
             if (state.Cells.CountOf(type) + _cells.CountOf(type) > 0) _toQuery.Push(new CellRange(type));
         }
-        (_sourceHash, _merge) = (state.Hash, _merge with { Arriving = state });
+        _sourceHash = state.Hash;
+        _merge = _merge with { Arriving = state };
         // The holder lost the object and recovered an older state. Cells missing from it were not removed, even if it had seen
         // them.
         if (!HasCause) _merge = _merge with { SeenByOther = SeenEvents.None };

@@ -24,7 +24,11 @@ internal sealed class CellMap
 
     internal CellMap(CellNode?[] roots, long bytes, long latestExpiry, PageLayout? layout = null, PageReader? pages = null)
     {
-        (_roots, Bytes, LatestExpiry, Layout, Pages) = (roots, bytes, latestExpiry, layout, pages);
+        _roots = roots;
+        Bytes = bytes;
+        LatestExpiry = latestExpiry;
+        Layout = layout;
+        Pages = pages;
         foreach (var root in roots.AsSpan(1)) Sum = unchecked(Sum + root!.Sum);
     }
 
@@ -139,7 +143,8 @@ internal sealed class CellMap
         var roots = new CellNode?[Trees];
         for (var i = 1; i < Trees; i++) roots[i] = new CellNode.Stored(0, 0, Math.Max(a._roots[i]!.Count, b._roots[i]!.Count), 0);
         var ends = Array.TrueForAll([a, b], static map => map.FieldsEndAt != 0 || map.CountOf(ObjectType.Hash) == 0);
-        (roots[Scores], roots[Expiries]) = (CellNode.Empty, ends ? roots[(int)ObjectType.Hash] : CellNode.Empty);
+        roots[Expiries] = ends ? roots[(int)ObjectType.Hash] : CellNode.Empty;
+        roots[Scores] = CellNode.Empty;
         return new CellMap(
             roots, Math.Max(a.Bytes, b.Bytes), ends ? Math.Max(a.LatestExpiry, b.LatestExpiry) : 0, a.Layout ?? b.Layout);
     }
@@ -160,7 +165,9 @@ internal sealed class CellMap
                 scores = new CellTree(scores, Pages).Set(scored.Name.Span, scored);
             roots[Scores] = scores;
         }
-        var (latest, oldExpiry, newExpiry) = (LatestExpiry, before?.ExpiresAt ?? 0, after?.ExpiresAt ?? 0);
+        var latest = LatestExpiry;
+        var oldExpiry = before?.ExpiresAt ?? 0;
+        var newExpiry = after?.ExpiresAt ?? 0;
         if (oldExpiry != newExpiry)
         {
             var index = ByExpiry.Replace(before, after);

@@ -93,7 +93,8 @@ internal abstract class CellNode
         /// <summary>Returns the index of a name, or the bitwise complement of its insertion point.</summary>
         public int IndexOf(ReadOnlySpan<byte> name)
         {
-            var (from, to) = (0, Cells.Length);
+            var from = 0;
+            var to = Cells.Length;
             while (from < to)
             {
                 var middle = (from + to) / 2;
@@ -111,8 +112,15 @@ internal abstract class CellNode
 
         public Branch(CellNode[] children, ReadOnlyMemory<byte>[] bounds)
         {
-            (Children, Bounds, Height, Bytes) = (children, bounds, children[0].Height + 1, (long)children.Length * ChildBytes);
-            foreach (var child in children) (Count, Sum) = (Count + child.Count, unchecked(Sum + child.Sum));
+            Children = children;
+            Bounds = bounds;
+            Height = children[0].Height + 1;
+            Bytes = (long)children.Length * ChildBytes;
+            foreach (var child in children)
+            {
+                Count += child.Count;
+                Sum = unchecked(Sum + child.Sum);
+            }
             foreach (var bound in bounds) Bytes += bound.Length;
             Size = SizeOf(children);
         }
@@ -137,7 +145,8 @@ internal abstract class CellNode
 
         public int IndexOf(ReadOnlySpan<byte> name)
         {
-            var (from, to) = (0, Bounds.Length);
+            var from = 0;
+            var to = Bounds.Length;
             while (from < to)
             {
                 var middle = (from + to) / 2;

@@ -15,8 +15,8 @@ internal readonly record struct CellRange(ObjectType Type, ReadOnlyMemory<byte> 
     internal (long Rank, long Count, ulong Sum) In(CellMap cells)
     {
         var tree = cells.TreeOf(Type);
-        var (first, end) =
-            (From.IsEmpty ? default : tree.Below(From.Span), To.IsEmpty ? (tree.Root.Count, tree.Root.Sum) : tree.Below(To.Span));
+        var first = From.IsEmpty ? default : tree.Below(From.Span);
+        var end = To.IsEmpty ? (tree.Root.Count, tree.Root.Sum) : tree.Below(To.Span);
         return (first.Count, end.Count - first.Count, unchecked(end.Sum - first.Sum));
     }
 

@@ -19,7 +19,8 @@ internal static class CellSource
     /// <exception cref="CellsException">A page is unreadable.</exception>
     public static ImmutableArray<CellRangeContent> Answer(CellMap cells, IEnumerable<CellRangeQuery> queries)
     {
-        var (pieces, bytesLeft) = (new List<CellRangeContent>(), (long)MessageBytes);
+        var pieces = new List<CellRangeContent>();
+        var bytesLeft = (long)MessageBytes;
         foreach (var (range, held) in queries)
         {
             var (rank, count, sum) = range.In(cells);
@@ -32,7 +33,8 @@ internal static class CellSource
 
     private static void Send(CellMap cells, CellRange range, ulong sum, List<CellRangeContent> pieces, ref long bytesLeft)
     {
-        var (sent, sentSum) = (new List<Cell>(), 0UL);
+        var sent = new List<Cell>();
+        var sentSum = 0UL;
         foreach (var cell in range.Of(cells))
         {
             if (bytesLeft <= 0)
@@ -43,7 +45,8 @@ internal static class CellSource
                 return;
             }
             sent.Add(cell);
-            (bytesLeft, sentSum) = (bytesLeft - cell.Bytes, unchecked(sentSum + cell.Hash));
+            bytesLeft -= cell.Bytes;
+            sentSum = unchecked(sentSum + cell.Hash);
         }
         pieces.Add(new CellRangeContent(range, sum, [.. sent]));
     }
@@ -57,7 +60,8 @@ internal static class CellSource
             Cell[] around = [.. cells.TreeOf(range.Type).From(all.Rank + all.Count * part / parts - 1).Take(2)];
             var first = range with { To = CellNode.Between(around[0].Name, around[1].Name) };
             pieces.Add(new CellRangeContent(first, first.In(cells).Sum, Cells: null));
-            (range, bytesLeft) = (range with { From = first.To }, bytesLeft - 2L * first.To.Length);
+            range = range with { From = first.To };
+            bytesLeft = bytesLeft - 2L * first.To.Length;
         }
         pieces.Add(new CellRangeContent(range, range.In(cells).Sum, Cells: null));
     }

@@ -13,23 +13,32 @@ internal readonly record struct CellTree(CellNode Root, PageReader? Pages)
         var node = Open(Root);
         while (node is Branch branch) node = Open(branch.Children[branch.IndexOf(name)]);
         var leaf = (Leaf)node;
-        return leaf.IndexOf(name) is >= 0 and var index ? leaf.Cells[index] : null;
+        var index = leaf.IndexOf(name);
+        return index >= 0 ? leaf.Cells[index] : null;
     }
 
     /// <summary>The number and the sum of the cells whose names are below this one.</summary>
     public (long Count, ulong Sum) Below(ReadOnlySpan<byte> name)
     {
-        var (node, count, sum) = (Open(Root), 0L, 0UL);
+        var node = Open(Root);
+        var count = 0L;
+        var sum = 0UL;
         while (node is Branch branch)
         {
             var child = branch.IndexOf(name);
             foreach (var before in branch.Children.AsSpan(0, child))
-                (count, sum) = (count + before.Count, unchecked(sum + before.Sum));
+            {
+                count += before.Count;
+                sum = unchecked(sum + before.Sum);
+            }
             node = Open(branch.Children[child]);
         }
         var index = ((Leaf)node).IndexOf(name);
         foreach (var before in ((Leaf)node).Cells.AsSpan(0, index < 0 ? ~index : index))
-            (count, sum) = (count + 1, unchecked(sum + before.Hash));
+        {
+            count++;
+            sum = unchecked(sum + before.Hash);
+        }
         return (count, sum);
     }
 

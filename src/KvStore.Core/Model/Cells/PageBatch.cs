@@ -107,8 +107,10 @@ internal sealed class PageBatch(IPageStore store, BucketKey key)
 
     private CellMap Write(CellMap cells, PageLayout layout, long? spareBelow)
     {
-        var (roots, kept, unused, replaced) =
-            (new CellNode[CellMap.Trees], new HashSet<long>(), new List<long>(), layout.Replaced);
+        var roots = new CellNode[CellMap.Trees];
+        var kept = new HashSet<long>();
+        var unused = new List<long>();
+        var replaced = layout.Replaced;
         for (var i = 0; i < roots.Length; i++) CollectKept(roots[i] = CellTree.Fit(cells.RootAt(i)), kept);
         foreach (var root in layout.Roots) CollectUnused(root, kept, cells.Pages!, unused);
         if (spareBelow is null)

@@ -20,7 +20,8 @@ internal static class GlobPattern
         {
             if (p < pattern.Length && pattern[p] == '*')
             {
-                (star, from) = (++p, t);
+                star = ++p;
+                from = t;
                 continue;
             }
             if (t == text.Length)
@@ -36,7 +37,8 @@ internal static class GlobPattern
             // Backtrack: the last star consumes one more byte.
             if (star < 0 || from >= text.Length) return false;
             steps -= p - star;
-            (p, t) = (star, ++from);
+            p = star;
+            t = ++from;
         }
         return MatchesBitParallel(pattern[(star - 1)..], text[from..]);
     }
@@ -69,7 +71,8 @@ internal static class GlobPattern
     private static (ulong LastItem, ulong BeforeStars) ReadItems(ref ReadOnlySpan<byte> pattern, scoped Span<ulong> itemsOfByte)
     {
         itemsOfByte.Clear();
-        var (item, beforeStars) = (0UL, 0UL);
+        var item = 0UL;
+        var beforeStars = 0UL;
         for (var count = 0; count < ItemsPerPass && !pattern.IsEmpty; count++)
         {
             item = 1UL << count;
@@ -112,7 +115,8 @@ internal static class GlobPattern
             if (pattern[at] == '\\' && at + 1 < pattern.Length) found |= pattern[++at] == b;
             else if (at + 2 < pattern.Length && pattern[at + 1] == '-')
             {
-                var (low, high) = (Math.Min(pattern[at], pattern[at + 2]), Math.Max(pattern[at], pattern[at + 2]));
+                var low = Math.Min(pattern[at], pattern[at + 2]);
+                var high = Math.Max(pattern[at], pattern[at + 2]);
                 found |= b >= low && b <= high;
                 at += 2;
             }

@@ -36,7 +36,8 @@ internal sealed class Counter
         {
             if (total.Part is not { IsTotal: true, Tallies: [var tally] }) continue;
             if (total.Timestamp < overwrittenAt) Raise(_spent ??= [], tally);
-            var spent = IndexOf(_spent, tally) is >= 0 and var index ? _spent![index] : default;
+            var index = IndexOf(_spent, tally);
+            var spent = index >= 0 ? _spent![index] : default;
             if (spent.Last.Counter >= tally.Last.Counter) continue;
             Added += tally.Sum - spent.Sum;
             if (Latest is null || total.Timestamp >= Latest.Timestamp) Latest = total;

@@ -22,10 +22,12 @@ internal static class ListPosition
     {
         if (low.IsEmpty) return Make(high.IsEmpty ? Middle : IntegerOf(high) - 1, [], random);
         if (high.IsEmpty) return Make(IntegerOf(low) + 1, [], random);
-        var (fraction, isBounded) = (new List<byte>(), IntegerOf(low) == IntegerOf(high));
+        var fraction = new List<byte>();
+        var isBounded = IntegerOf(low) == IntegerOf(high);
         for (var i = IntegerSize; ; i++)
         {
-            var (from, to) = (i < low.Length ? low[i] : 0, isBounded ? high[i] : 256);
+            var from = i < low.Length ? low[i] : 0;
+            var to = isBounded ? high[i] : 256;
             fraction.Add((byte)((from + to) / 2));
             if (to - from > 1) return Make(IntegerOf(low), [.. fraction], random);
             isBounded &= from == to;

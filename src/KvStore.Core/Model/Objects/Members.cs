@@ -17,7 +17,12 @@ internal sealed class Members
     /// <summary>What a member of a removed range counts in <see cref="TouchedBytes"/>: its share of deleting its page.</summary>
     private const int CutMemberBytes = 4;
 
-    private Members(ObjectType type, CellMap cells, CellMap? origin) => (Type, Cells, Origin) = (type, cells, origin);
+    private Members(ObjectType type, CellMap cells, CellMap? origin)
+    {
+        Type = type;
+        Cells = cells;
+        Origin = origin;
+    }
 
     public ObjectType Type { get; }
 
@@ -66,7 +71,8 @@ internal sealed class Members
     /// <exception cref="ArgumentException">The names do not ascend, or a member is invalid for the type.</exception>
     public static Members OfSorted(ObjectType type, IEnumerable<Member> members)
     {
-        var (cells, longest) = (new List<Cell>(), 0);
+        var cells = new List<Cell>();
+        var longest = 0;
         foreach (var member in members)
         {
             if (!member.Fits(type) || (cells.Count > 0 && cells[^1].Name.Span.SequenceCompareTo(member.Name.Span) >= 0))

@@ -74,7 +74,8 @@ internal static class ObjectCodec
         var reader = new FieldReader(source);
         for (var i = 0; i < siblings.Length; i++) siblings[i] = siblings[i].With(ReadPart(ref reader, siblings[i]));
         var number = reader.Count((int)Form.DigestWithChange + 2 * Extended);
-        var (form, last) = ((Form)(number % Extended), (ObjectType)((int)ObjectType.SortedSet + number / Extended));
+        var form = (Form)(number % Extended);
+        var last = (ObjectType)((int)ObjectType.SortedSet + number / Extended);
         var cells = form == Form.Inline
             ? ReadInline(ref reader, clock, last)
             : ReadDigest(ref reader, reader.Node(), last);

@@ -135,7 +135,9 @@ internal static class ObjectWrites
 
     private static CellMap Change(SiblingSet held, Members members, CellWrite write)
     {
-        var (cells, written, removed) = (members.Cells, new List<Cell>(), new List<(ObjectType, ReadOnlyMemory<byte>)>());
+        var cells = members.Cells;
+        var written = new List<Cell>();
+        var removed = new List<(ObjectType, ReadOnlyMemory<byte>)>();
         HashSet<Cell>? withNewExpiry = null;
         foreach (var name in members.Touched)
         {
@@ -153,7 +155,8 @@ internal static class ObjectWrites
             {
                 var hidden = cells.All(type).First();
                 removed.Add((type, hidden.Name));
-                (cells, bytes) = (cells.Replace(type, hidden, null), bytes + hidden.Bytes);
+                cells = cells.Replace(type, hidden, null);
+                bytes += hidden.Bytes;
             }
         }
         if (!cells.IsLarge) return cells;

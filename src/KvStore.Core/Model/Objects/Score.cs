@@ -19,7 +19,8 @@ internal static class Score
     /// <summary>Returns a key that sorts by score, then by name. Positive and negative zero are equal.</summary>
     internal static byte[] Key(double score, ReadOnlySpan<byte> name)
     {
-        var (key, bits) = (new byte[Size + name.Length], score == 0 ? 0 : BitConverter.DoubleToInt64Bits(score));
+        var key = new byte[Size + name.Length];
+        var bits = score == 0 ? 0 : BitConverter.DoubleToInt64Bits(score);
         BinaryPrimitives.WriteInt64BigEndian(key, bits < 0 ? ~bits : bits | long.MinValue);
         name.CopyTo(key.AsSpan(Size));
         return key;

@@ -44,8 +44,14 @@ internal sealed class ExchangeResponder
     /// <param name="epoch">The epoch at which the local replica has confirmed its fence: no older request is in flight.</param>
     /// <param name="number">A random identifier that no other responder of this node has ever used.</param>
     /// <param name="options">The size limits.</param>
-    public ExchangeResponder(HashTree tree, Func<SeenClaim> seenClaim, RingEpoch epoch, ulong number, ExchangeOptions options) =>
-        (_tree, _seenClaim, _epoch, _number, _options) = (tree, seenClaim, epoch, number, options);
+    public ExchangeResponder(HashTree tree, Func<SeenClaim> seenClaim, RingEpoch epoch, ulong number, ExchangeOptions options)
+    {
+        _tree = tree;
+        _seenClaim = seenClaim;
+        _epoch = epoch;
+        _number = number;
+        _options = options;
+    }
 
     /// <summary>Whether the local replica is complete. If it ceases to be, its new tree ends the exchange.</summary>
     public bool IsWhole { get; init; }
@@ -58,7 +64,8 @@ internal sealed class ExchangeResponder
     {
         if (message.Step <= _step || (message is not ExchangeMessage.Open && message.Responder != _number))
             return;
-        (_step, _isReplyDue) = (message.Step, true);
+        _step = message.Step;
+        _isReplyDue = true;
         switch (message)
         {
             case ExchangeMessage.Open open:

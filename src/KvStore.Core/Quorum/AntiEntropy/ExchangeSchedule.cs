@@ -40,7 +40,10 @@ internal sealed class ExchangeSchedule
     public ExchangeSchedule(TimeSpan interval, TimeSpan retryAfter, TimeSpan timeout, int limit)
     {
         Invariant.Check(interval > TimeSpan.Zero && retryAfter > TimeSpan.Zero && timeout > TimeSpan.Zero && limit > 0);
-        (_interval, _retryAfter, _timeout, _limit) = (interval, retryAfter, timeout, limit);
+        _interval = interval;
+        _retryAfter = retryAfter;
+        _timeout = timeout;
+        _limit = limit;
     }
 
     /// <summary>The number of pairs.</summary>
@@ -133,7 +136,9 @@ internal sealed class ExchangeSchedule
         if (best is not { } taken)
             return null;
         _inFlight++;
-        (_entries[taken].IsInFlight, _entries[taken].IsMarkedAgain, _entries[taken].ActiveAt) = (true, false, now);
+        _entries[taken].IsInFlight = true;
+        _entries[taken].IsMarkedAgain = false;
+        _entries[taken].ActiveAt = now;
         _entries[taken].BeganAt = now;
         return taken;
     }

@@ -58,8 +58,13 @@ internal sealed class ExchangeSession
     /// <param name="tree">The local replica's live tree. It must be complete.</param>
     /// <param name="seenClaim">The local replica's seen claim, read before this exchange.</param>
     /// <param name="options">The size limits and timing.</param>
-    public ExchangeSession(RingEpoch epoch, HashTree tree, SeenClaim seenClaim, ExchangeOptions options) =>
-        (_epoch, _tree, _seenClaim, _options) = (epoch, tree, seenClaim, options);
+    public ExchangeSession(RingEpoch epoch, HashTree tree, SeenClaim seenClaim, ExchangeOptions options)
+    {
+        _epoch = epoch;
+        _tree = tree;
+        _seenClaim = seenClaim;
+        _options = options;
+    }
 
     /// <summary>The round trip to the peer. A longer one puts more tree nodes into each message.</summary>
     public TimeSpan RoundTrip { get; set; }
@@ -157,7 +162,8 @@ internal sealed class ExchangeSession
     {
         if (_ended || !_awaitsRecheck)
             return;
-        (_awaitsRecheck, _isRecheck) = (false, true);
+        _awaitsRecheck = false;
+        _isRecheck = true;
         var parents = _leaves.Select(leaf => leaf / HashTree.Fanout).Distinct();
         foreach (var parent in parents)
             _toCompare.Enqueue((_leafLevel - 1, parent));
@@ -220,7 +226,8 @@ internal sealed class ExchangeSession
 
     private void OnOpened(ExchangeMessage.Opened opened, List<ExchangeEffect> effects)
     {
-        (_byPeer, _responder) = (opened.SeenClaim, opened.Responder);
+        _byPeer = opened.SeenClaim;
+        _responder = opened.Responder;
         _leafLevel = Math.Min(_tree.Depth, opened.Depth);
         if (opened.Root != _tree.Root)
             _toCompare.Enqueue((0, 0));

@@ -28,7 +28,8 @@ internal static class FallbackChoice
         this PreferenceList list, NodeId primary, List<WriteSlot> slots, Func<NodeId, bool> isAvailable,
         Func<NodeId, bool> isSlow)
     {
-        var (best, bestRank) = (default(NodeId?), int.MaxValue);
+        var best = default(NodeId?);
+        var bestRank = int.MaxValue;
         foreach (var node in list.Fallbacks)
         {
             var isElsewhere = list.AreApart(node, primary);
@@ -36,7 +37,11 @@ internal static class FallbackChoice
                 continue;
             var rank = (isSlow(node) ? 2 : 0) + (isElsewhere ? 1 : 0);
             if (rank == 0) return node;
-            if (rank < bestRank) (best, bestRank) = (node, rank);
+            if (rank < bestRank)
+            {
+                best = node;
+                bestRank = rank;
+            }
         }
 
         return best;

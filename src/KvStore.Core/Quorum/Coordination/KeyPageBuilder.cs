@@ -46,9 +46,14 @@ internal sealed class KeyPageBuilder(ScanPosition from, int pageSize)
 
     public KeyPage Build()
     {
-        var (keys, tokens, count) = (new Key[_highestFirst.Count], new ulong[_highestFirst.Count], 0);
+        var keys = new Key[_highestFirst.Count];
+        var tokens = new ulong[_highestFirst.Count];
+        var count = 0;
         foreach (var (key, priority) in _highestFirst.UnorderedItems)
-            (keys[count], tokens[count++]) = (key, ~priority);
+        {
+            keys[count] = key;
+            tokens[count++] = ~priority;
+        }
         Array.Sort(tokens, keys);
         return new KeyPage(ImmutableCollectionsMarshal.AsImmutableArray(keys), _next);
     }

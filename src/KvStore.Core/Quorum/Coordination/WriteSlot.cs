@@ -58,9 +58,15 @@ internal sealed class WriteSlot(NodeId primary)
     public void OnAck(NodeId from, bool durable)
     {
         if (from == Primary)
-            (PrimaryAcked, PrimaryPending) = (true, false);
+        {
+            PrimaryAcked = true;
+            PrimaryPending = false;
+        }
         else if (from == Fallback)
-            (FallbackAcked, FallbackPending) = (true, false);
+        {
+            FallbackAcked = true;
+            FallbackPending = false;
+        }
         else
             return;
         Durable |= durable;
@@ -83,7 +89,8 @@ internal sealed class WriteSlot(NodeId primary)
                 if (old is { FallbackAcked: true, Fallback: { } fallback } && (Fallback ?? fallback) == fallback
                     && !current.IsPrimary(fallback) && current.MayReplace(fallback, Primary))
                 {
-                    (Fallback, FallbackAcked) = (fallback, true);
+                    Fallback = fallback;
+                    FallbackAcked = true;
                 }
             }
             else if (old.Fallback == Primary && old.FallbackAcked)

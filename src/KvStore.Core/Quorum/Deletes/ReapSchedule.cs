@@ -21,7 +21,9 @@ internal sealed class ReapSchedule
     public ReapSchedule(TimeSpan interval, TimeSpan timeout, int limit)
     {
         Invariant.Check(interval > TimeSpan.Zero && timeout > TimeSpan.Zero && limit > 0);
-        (_interval, _timeout, _limit) = (interval, timeout, limit);
+        _interval = interval;
+        _timeout = timeout;
+        _limit = limit;
     }
 
     /// <summary>

@@ -37,7 +37,8 @@ internal sealed class RetireRound(RingEpoch epoch, NodeId primary, VersionVector
     {
         if (_ended || _primaryIncarnation != default)
             return;
-        (_primaryIncarnation, _seen) = (incarnation, seen);
+        _primaryIncarnation = incarnation;
+        _seen = seen;
         if (seen.Covers(origins))
             Retire(effects);
         else

@@ -49,7 +49,10 @@ internal sealed class HintAdmission(HintAdmissionOptions options)
         if (share >= need)
             return Grant(requester, hints, Math.Max(first, Math.Min(bytes, (long)share)));
         if (requester.QueuePosition == 0)
-            (requester.QueuePosition, requester.Reserved) = (++_lastPosition, share);
+        {
+            requester.QueuePosition = ++_lastPosition;
+            requester.Reserved = share;
+        }
         return _tokens >= need && IsFirstInLine(requester) ? Grant(requester, hints, Math.Max(first, need)) : (0, 0);
     }
 
@@ -88,7 +91,8 @@ internal sealed class HintAdmission(HintAdmissionOptions options)
 
     private (int Hints, long Bytes) Grant(Requester requester, int hints, long bytes)
     {
-        (requester.QueuePosition, requester.Reserved) = (0, 0);
+        requester.QueuePosition = 0;
+        requester.Reserved = 0;
         _tokens = Math.Max(0, _tokens - bytes);
         CapReservations();
         return (hints, bytes);

@@ -44,7 +44,8 @@ internal readonly record struct ConditionalChange(ImmutableArray<KeyState> State
     /// <summary>Returns the change of a batch that has run.</summary>
     public static ConditionalChange Of(CommandBatch batch)
     {
-        var (states, clocks) = (batch.States, new VersionVector[batch.Keys.Length]);
+        var states = batch.States;
+        var clocks = new VersionVector[batch.Keys.Length];
         for (var i = 0; i < clocks.Length; i++)
         {
             var key = batch.Keys[i];

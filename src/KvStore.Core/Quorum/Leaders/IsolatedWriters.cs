@@ -13,7 +13,8 @@ internal static class IsolatedWriters
     /// </summary>
     public static uint NumberOf(NodeId self, Ring ring, Quorum quorum)
     {
-        var (members, primaries) = (ring.Members, Math.Min(quorum.N, ring.Members.Length));
+        var members = ring.Members;
+        var primaries = Math.Min(quorum.N, ring.Members.Length);
         var hasFallbacks = quorum.Sloppy && members.Length > primaries;
         if (primaries == 1 || (!hasFallbacks && quorum.W >= primaries)) return 0;
         return 1 + (uint)members.TakeWhile(member => member.Id != self).Count();

@@ -131,7 +131,8 @@ internal sealed class LeaderQueues
         for (var i = batch.Calls.Count - 1; isDone && i >= 0; i--)
         {
             if (batch.Calls[i] is not { Postponement: { } next } call) continue;
-            (call.GuardCount, call.Postponement) = (next.GuardCount, null);
+            call.GuardCount = next.GuardCount;
+            call.Postponement = null;
             Enqueue(
                 next.Keys.AsSpan(), new WaitingCall(call, batch.Bucket, new LeaderKey[next.Keys.Length]) { IsRequeued = true },
                 atFront: true);
@@ -322,7 +323,9 @@ internal sealed class LeaderQueues
         {
             var key = _batchKeys[i];
             var isFresh = key.Generation == generation && now < key.FreshUntil;
-            (key.IsInBatch, key.Generation, key.BatchIndex) = (true, generation, null);
+            key.IsInBatch = true;
+            key.Generation = generation;
+            key.BatchIndex = null;
             if (!isFresh) key.FreshUntil = TimeSpan.Zero;
             key.Waiting.First?.Value.ResetScan();
             keys[i] = new BatchKey(key.Key) { NeedsQuorumRead = !isFresh || mustRead, InTwoSites = key.InTwoSites };

@@ -51,7 +51,8 @@ internal sealed class ReplyQueue
     public bool TryFind(ulong sequence, out ReadOnlyMemory<byte> reply)
     {
         reply = default;
-        var (isFound, index) = (false, 0);
+        var isFound = false;
+        var index = 0;
         var longReplies = _long.GetEnumerator();
         foreach (var entry in _entries)
         {

@@ -28,7 +28,8 @@ internal static class ReplyWithKeys
     {
         if (cached.Span is not [Format, ..]) return ([], cached);
         var fields = new FieldReader(cached[1..]);
-        var (keys, reply) = (fields.Keys(), fields.Bytes());
+        var keys = fields.Keys();
+        var reply = fields.Bytes();
         return fields.IsDone ? (keys, reply) : null;
     }
 }

@@ -84,7 +84,11 @@ internal sealed class TermBatchScheduler
         // A change of term, ring or reachability invalidates earlier quorum reads. Reachability is included because the other
         // side of a network partition may have written without a term.
         var conditions = (mandate, view.PreferenceList.Epoch, view.ReachabilityVersion);
-        if (conditions != _conditions) (_conditions, _generation) = (conditions, _generation + 1);
+        if (conditions != _conditions)
+        {
+            _conditions = conditions;
+            _generation++;
+        }
         _queues.EvictIdle(_generation, view.Now);
         _queues.EndOverdueHolds(view.Now, effects);
         for (; _queues.Next(_generation, view.Now, effects) is { } batch; _runningBatches++)

@@ -180,7 +180,9 @@ internal sealed class TermlessBatchScheduler(NodeId self)
             effects.Add(LeaderEffect.StartTimer.Instance);
             return;
         }
-        (_isAcquiring, _lastKnownLeader, _isLastLeaderUnreachable) = (false, self, false);
+        _isAcquiring = false;
+        _lastKnownLeader = self;
+        _isLastLeaderUnreachable = false;
         for (; _queues.Next(_generation, view.Now, effects) is { } batch; _runningBatches++)
             effects.Add(new LeaderEffect.Begin(batch));
     }
@@ -201,7 +203,9 @@ internal sealed class TermlessBatchScheduler(NodeId self)
             _isLastLeaderUnreachable = false;
         }
         if (isChanged || view.Now - _lastReplyAt >= Freshness) NextGeneration();
-        (_epoch, _reachabilityVersion, _unreachable) = (view.PreferenceList.Epoch, view.ReachabilityVersion, unreachable);
+        _epoch = view.PreferenceList.Epoch;
+        _reachabilityVersion = view.ReachabilityVersion;
+        _unreachable = unreachable;
         _queues.EvictIdle(_generation, view.Now);
     }
 
@@ -252,7 +256,9 @@ internal sealed class TermlessBatchScheduler(NodeId self)
             {
                 if (request.Node == by || request.Node == @for) _pendingRequests.Remove(request);
             }
-            (_lastKnownLeader, _isLastLeaderUnreachable, _generation) = (@for, false, _generation + 1);
+            _lastKnownLeader = @for;
+            _isLastLeaderUnreachable = false;
+            _generation++;
             effects.Add(new LeaderEffect.Yield(by, @for, number));
         }
     }

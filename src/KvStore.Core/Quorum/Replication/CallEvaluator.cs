@@ -254,7 +254,8 @@ internal sealed class CallEvaluator(ReplicaState state, KeyQueues queues, Client
             return Refuse(call, Refusal.ConditionFailed, effects);
         if (refusal != Refusal.None)
             return Refuse(call, refusal, effects);
-        (next, call.Result) = (after, dot);
+        next = after;
+        call.Result = dot;
         return true;
     }
 

@@ -27,7 +27,10 @@ internal sealed class CallScheduler
     public CallScheduler(
         ReplicaState state, KeyQueues queues, CallEvaluator evaluator, PendingStores stores, ReplicaOptions options)
     {
-        (_state, _queues, _evaluator, _stores) = (state, queues, evaluator, stores);
+        _state = state;
+        _queues = queues;
+        _evaluator = evaluator;
+        _stores = stores;
         Fetches = new PendingFetches(state, queues, evaluator, stores, this, options);
     }
 
@@ -148,9 +151,13 @@ internal sealed class CallScheduler
     /// <summary>Applies a key's waiting calls up to the first multi-key call, and issues one store for them.</summary>
     private void Run(PendingKey pending, ReplicaTime time, List<ReplicaEffect> effects)
     {
-        var (held, incarnation) = (pending.StoredState!, _state.Incarnation);
-        var (next, lastMinted) = (held, incarnation.LastMinted);
-        var (parked, taken, needsSeparateStore) = (0, 0, false);
+        var held = pending.StoredState!;
+        var incarnation = _state.Incarnation;
+        var next = held;
+        var lastMinted = incarnation.LastMinted;
+        var parked = 0;
+        var taken = 0;
+        var needsSeparateStore = false;
         LargeMerge? mergeToFetch = null;
         for (; taken < pending.Waiting.Count && pending.Waiting[taken].Keys is null; taken++)
         {
@@ -201,7 +208,8 @@ internal sealed class CallScheduler
             return;
         }
 
-        var (next, lastMinted) = (Array.ConvertAll(keys, static key => key.StoredState!), _state.Incarnation.LastMinted);
+        var next = Array.ConvertAll(keys, static key => key.StoredState!);
+        var lastMinted = _state.Incarnation.LastMinted;
         foreach (var key in keys)
             key.Waiting.RemoveAt(0);
         if (_evaluator.TryApplyMultiKey(call, next, time, effects))

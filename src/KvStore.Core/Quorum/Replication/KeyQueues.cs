@@ -47,7 +47,9 @@ internal sealed class KeyQueues(ReplicaFence fence, TermFence terms, int maxCall
     {
         if (!_spareCalls.TryPop(out var call))
             return new ReplicaCall(id, kind, epoch);
-        (call.Id, call.Kind, call.Epoch) = (id, kind, epoch);
+        call.Id = id;
+        call.Kind = kind;
+        call.Epoch = epoch;
         return call;
     }
 

@@ -42,7 +42,8 @@ internal sealed class PendingFetches(
     {
         if (KeyOf(fetch) is not { } pending)
             return;
-        var (call, result) = (new ReplicaCall(CallId.None, CallKind.Merge, state.Fence.Epoch), fetch.Result);
+        var call = new ReplicaCall(CallId.None, CallKind.Merge, state.Fence.Epoch);
+        var result = fetch.Result;
         if (result.IsEmpty)
             DropStagedPages(pending, effects);
         if (fetch.RemovesReapedCells)

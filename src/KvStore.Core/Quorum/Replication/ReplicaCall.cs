@@ -118,9 +118,18 @@ internal sealed class ReplicaCall(CallId id, CallKind kind, RingEpoch epoch)
     /// <summary>Resets everything but the id, kind and epoch, so that an ended call can be reused.</summary>
     public void Clear()
     {
-        (_rare, Write, Batch, Set, Keys) = (null, null, null, null, null);
-        (Term, Result, Replies, ReadClocks) = (default, default, [], default);
-        (_headOfQueues, IfRetired, HasWaited) = (0, false, false);
+        _rare = null;
+        Write = null;
+        Batch = null;
+        Set = null;
+        Keys = null;
+        Term = default;
+        Result = default;
+        Replies = [];
+        ReadClocks = default;
+        _headOfQueues = 0;
+        IfRetired = false;
+        HasWaited = false;
         LacksValue = false;
     }
 

@@ -29,7 +29,8 @@ internal sealed class ReplicaIncarnation(ulong leaseBlock)
     public void Begin(Incarnation incarnation, ulong next, ulong end)
     {
         Invariant.Check(_lease is null || incarnation > _lease.Incarnation);
-        (_isRequested, _lease) = (false, new CounterLease(incarnation, next, end, leaseBlock));
+        _isRequested = false;
+        _lease = new CounterLease(incarnation, next, end, leaseBlock);
     }
 
     /// <summary>Mints a dot; returns false if there is no lease or it is exhausted.</summary>

@@ -185,7 +185,8 @@ internal sealed class ReplicaState(ReplicaMeta stored, HashTree tree, ReplicaOpt
     /// <summary>A fallback has dropped a delivered copy.</summary>
     public void OnDropped(List<ReplicaEffect> effects)
     {
-        (_hasDiscardedData, Meta) = (true, Meta with { Origins = VersionVector.Empty });
+        _hasDiscardedData = true;
+        Meta = Meta with { Origins = VersionVector.Empty };
         EndIncarnation(effects);
     }
 

@@ -64,7 +64,8 @@ internal sealed class RequestTable(long maxBytes)
     {
         lock (_gate)
         {
-            if (Find(ChainOf(request), owner, request) is not 0 and var number) At(number).Owner = NoOwner;
+            var number = Find(ChainOf(request), owner, request);
+            if (number != 0) At(number).Owner = NoOwner;
         }
     }
 
@@ -95,7 +96,11 @@ internal sealed class RequestTable(long maxBytes)
         ref var chain = ref ChainOf(request);
         if (Find(chain, owner, request) != 0) return;
         if (_next - _oldest == _capacity) EvictOldest();
-        if (ChunkOf(_next) is null) (ChunkOf(_next), _spareChunk) = (_spareChunk ?? new Entry[ChunkSize], null);
+        if (ChunkOf(_next) is null)
+        {
+            ChunkOf(_next) = _spareChunk ?? new Entry[ChunkSize];
+            _spareChunk = null;
+        }
         At(_next) = new Entry(owner, request, dot, now, chain);
         chain = _next++;
     }
@@ -117,21 +122,28 @@ internal sealed class RequestTable(long maxBytes)
     {
         _evictedUpTo = At(_oldest).AddedAt;
         ref var chunk = ref ChunkOf(_oldest++);
-        if (_oldest % ChunkSize == 0) (_spareChunk, chunk) = (chunk, null);
+        if (_oldest % ChunkSize == 0)
+        {
+            _spareChunk = chunk;
+            chunk = null;
+        }
     }
 
     /// <summary>Doubles the chains, and makes room for the chunks of as many entries as they serve. No entry moves.</summary>
     private void Grow()
     {
-        var (outgrown, size) = (_chunks, (int)Math.Min(2L * _capacity, 2L * _chains.Length));
+        var outgrown = _chunks;
+        var size = (int)Math.Min(2L * _capacity, 2L * _chains.Length);
         var chunks = BitOperations.RoundUpToPowerOf2((uint)(size / 2 / ChunkSize + 2));
-        (_chains, _chunks) = (new long[size], new Entry[]?[chunks]);
+        _chains = new long[size];
+        _chunks = new Entry[]?[chunks];
         for (var number = _oldest; number < _next; number++)
         {
             ChunkOf(number) ??= outgrown[(number >> ChunkBits) & (outgrown.Length - 1)];
             ref var entry = ref At(number);
             ref var chain = ref ChainOf(entry.Request);
-            (entry.Older, chain) = (chain, number);
+            entry.Older = chain;
+            chain = number;
         }
     }
 
@@ -142,7 +154,8 @@ internal sealed class RequestTable(long maxBytes)
     /// <summary>Consecutive requests of a session get adjacent chains, which saves cache misses.</summary>
     private ref long ChainOf(RequestId request)
     {
-        var (run, offset) = (request.Sequence / 64, request.Sequence % 64);
+        var run = request.Sequence / 64;
+        var offset = request.Sequence % 64;
         var hash = Mix64.Fold(Mix64.Fold(_seed, request.Session), run);
         return ref _chains[(uint)(hash + offset) % (uint)_chains.Length];
     }

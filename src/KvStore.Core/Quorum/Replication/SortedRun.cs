@@ -17,14 +17,17 @@ internal sealed class SortedRun
         _isBroken = _isBroken || store is not { Before.IsEmpty: true, Pages: null, FallbackFor.Count: 0 }
             || store.Set.Siblings is not [{ Request.IsNone: false }, ..]
             || (_keys > 0 && (store.Key.Bucket != _last.Bucket || store.Key.Key <= _last.Key));
-        (_last, _keys) = (store.Key, _keys + 1);
+        _last = store.Key;
+        _keys++;
     }
 
     /// <summary>Ends the store. Returns the number of its keys, or 0 if it is no such run.</summary>
     public int End()
     {
         var keys = _isBroken || _keys == 1 ? 0 : _keys;
-        (_last, _keys, _isBroken) = (default, 0, false);
+        _last = default;
+        _keys = 0;
+        _isBroken = false;
         return keys;
     }
 }

@@ -31,7 +31,9 @@ internal sealed class TermFence(Term stored)
     {
         if (term <= Promised)
             return false;
-        (Promised, _olderCalls, _currentCalls) = (term, _olderCalls + _currentCalls, 0);
+        Promised = term;
+        _olderCalls += _currentCalls;
+        _currentCalls = 0;
         return true;
     }
 

@@ -25,7 +25,8 @@ internal sealed class PartEvaluator(ReplicaState state, ClientWrites writes)
     {
         if (state.Role != ReplicaRole.Primary) return Refusal.NotReady;
         if (step.Finishes) return Finish(batch, step, next, time);
-        var (transaction, round) = (step.Step.Transaction, step.Step.Round);
+        var transaction = step.Step.Transaction;
+        var round = step.Step.Round;
         step.Receipt = null;
         step.IsLate = step.Prepares
             && (Parts.HasEnded(transaction, round) || (Parts.In(transaction, next[0]) is [var held, ..] && held.Round >= round));
@@ -38,12 +39,14 @@ internal sealed class PartEvaluator(ReplicaState state, ClientWrites writes)
 
     private Refusal Prepare(CommandBatch batch, PartStep step, Span<SiblingSet> next, ReplicaTime time)
     {
-        var (call, firstCounter) = (batch.Calls[0], state.Incarnation.LastMinted + 1);
+        var call = batch.Calls[0];
+        var firstCounter = state.Incarnation.LastMinted + 1;
         var results = new KeyState[next.Length - 1 - call.GuardCount];
         var changes = ImmutableArray.CreateBuilder<PartReceipt.Change>(results.Length);
         for (var i = 1; i <= results.Length; i++)
         {
-            var (key, result) = (batch.Keys[i], SiblingSet.Empty);
+            var key = batch.Keys[i];
+            var result = SiblingSet.Empty;
             var refusal = key.Write(batch.Bucket.Conflicts) is { } write
                 ? writes.Apply(write, next[i], state.Incarnation, state.Seen, time, out _, out result)
                 : Refusal.None;
@@ -99,7 +102,8 @@ internal sealed class PartEvaluator(ReplicaState state, ClientWrites writes)
         }
 
         next[0] = PartRecords.End(Parts, step.Step.Transaction, next[0], end.Round);
-        (sent[0], batch.Keys[0].NeedsRepair) = (end.ToState(), true);
+        sent[0] = end.ToState();
+        batch.Keys[0].NeedsRepair = true;
         batch.OnMinted(sent);
         return Refusal.None;
     }

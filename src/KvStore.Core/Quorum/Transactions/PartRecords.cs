@@ -23,10 +23,12 @@ internal static class PartRecords
     {
         var transaction = PartKeys.TransactionOf(record);
         if (PartEnd.In(incoming) is { } end) return End(parts, transaction, held, end.Round);
-        var (kept, merged) = (parts.In(transaction, held), held);
+        var kept = parts.In(transaction, held);
+        var merged = held;
         foreach (var part in parts.In(transaction, incoming))
         {
-            var (dot, round) = (part.Version.Dot, kept.Count > 0 ? kept[0].Round : -1);
+            var dot = part.Version.Dot;
+            var round = kept.Count > 0 ? kept[0].Round : -1;
             if (part.Round < round || held.Contains(dot) || seen.Covers(dot) || parts.HasEnded(transaction, part.Round)) continue;
             if (part.Round > round) kept.Clear();
             kept.Add(part);

@@ -65,7 +65,8 @@ internal sealed class PartStep(TransactionStep step, ImmutableArray<BucketKey> k
     public ReadOnlyMemory<byte> Run(ReadOnlySpan<KeyContent> found, Span<KeyContent?> changes, ReplicaTime time)
     {
         if (Commands is null) return StepResult.Encode(StepOutcome.Released);
-        (Reply, MissingKeys) = (default, []);
+        Reply = default;
+        MissingKeys = [];
         if (IsLate) return StepResult.Encode(StepOutcome.ReplyLost);
         var reply = Commands.Run(found[1..], changes[1..], time);
         MissingKeys = Commands.MissingKeys;

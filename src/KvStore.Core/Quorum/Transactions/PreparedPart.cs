@@ -29,11 +29,19 @@ internal sealed class PreparedPart
 
     private PreparedPart(Sibling version, ref FieldReader fields)
     {
-        (Version, Name, Round) = (version, TransactionName.Read(ref fields), (int)fields.Count(TransactionStep.LastRound));
-        (FirstDot, Bucket, BucketEpoch) = (version.Dot with { Counter = fields.Number() }, fields.Bucket(), fields.Epoch());
+        Version = version;
+        Name = TransactionName.Read(ref fields);
+        Round = (int)fields.Count(TransactionStep.LastRound);
+        FirstDot = version.Dot with { Counter = fields.Number() };
+        Bucket = fields.Bucket();
+        BucketEpoch = fields.Epoch();
         var keys = new BucketKey[fields.Items()];
         _results = new ReadOnlyMemory<byte>[keys.Length];
-        for (var i = 0; i < keys.Length; i++) (keys[i], _results[i]) = (new BucketKey(Bucket, fields.Key()), fields.Bytes());
+        for (var i = 0; i < keys.Length; i++)
+        {
+            keys[i] = new BucketKey(Bucket, fields.Key());
+            _results[i] = fields.Bytes();
+        }
         fields.Require(keys.Length > 0 && FirstDot.Counter > 0);
         Keys = ImmutableCollectionsMarshal.AsImmutableArray(keys);
     }

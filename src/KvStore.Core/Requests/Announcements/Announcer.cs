@@ -72,7 +72,9 @@ internal sealed class Announcer(NodeId self, InterestFilter filter)
             if (WaitPlace.Of(interest) is { } place) ChangePlace(session, place, isAdded);
             else ChangeInterest(session, interest, isAdded);
         }
-        (session.Confirmed, session.OwesReply, session.SilentTicks) = (registration.Sequence, true, 0);
+        session.Confirmed = registration.Sequence;
+        session.OwesReply = true;
+        session.SilentTicks = 0;
     }
 
     /// <summary>Announces an acknowledged change or an expiry.</summary>
@@ -110,7 +112,8 @@ internal sealed class Announcer(NodeId self, InterestFilter filter)
     public void OnTick()
     {
         foreach (var (key, version) in _storedOlder) Send(new Announcement(key, AnnouncementKind.Stored, version));
-        (_storedOlder, _storedNewer) = (_storedNewer, []);
+        _storedOlder = _storedNewer;
+        _storedNewer = [];
         foreach (var session in _sessions.Values.Where(open => ++open.SilentTicks >= open.MaxSilentTicks).ToList()) End(session);
         if (IsIdle) _storedOlder.Clear();
     }
@@ -163,7 +166,8 @@ internal sealed class Announcer(NodeId self, InterestFilter filter)
         _ready.Add((
             session.Node,
             new AnnouncementBatch(self, session.Id, ++session.Sent, session.Confirmed, session.Items.DrainToImmutable())));
-        (session.Bytes, session.OwesReply) = (0, false);
+        session.Bytes = 0;
+        session.OwesReply = false;
     }
 
     private AnnouncementBatch Refusal(ulong session) => new(self, session, Sequence: 0, Confirmed: 0, []);

@@ -39,7 +39,12 @@ internal sealed class AnnouncerSession(ulong id, IEnumerable<Interest> interests
     public bool OnBatch(AnnouncementBatch batch)
     {
         if (batch.Sequence != ++_received) return false;
-        if (batch.Confirmed == _sent) (_confirmed, Ticket, SilentTicks) = (_sent, _sentTicket, 0);
+        if (batch.Confirmed == _sent)
+        {
+            _confirmed = _sent;
+            Ticket = _sentTicket;
+            SilentTicks = 0;
+        }
         return true;
     }
 

@@ -39,7 +39,13 @@ internal sealed class InterestFilter
         _counts = (_total += change) > 0 ? counts : null;
     }
 
-    public void Clear() => (_counts, _inAnyBucket, _inExpiries, _total) = (null, 0, 0, 0);
+    public void Clear()
+    {
+        _counts = null;
+        _inAnyBucket = 0;
+        _inExpiries = 0;
+        _total = 0;
+    }
 
     /// <summary>A false positive causes a message, so a hash that differs per process would break a seed's replay.</summary>
     private static int SlotOf(BucketKey key) =>

@@ -29,7 +29,12 @@ internal sealed class RecentVersions
         if (++_ticks == TicksPerGeneration) Age();
     }
 
-    private void Age() => (_older, _newer, _ticks) = (_newer, [], 0);
+    private void Age()
+    {
+        _older = _newer;
+        _newer = [];
+        _ticks = 0;
+    }
 
     private static ulong HashOf(BucketKey key, ulong version) =>
         Mix64.Fold(Mix64.Fold(StableHash.Of(key.Key.Span), (ulong)key.Bucket.GetHashCode()), version);

@@ -61,7 +61,11 @@ internal sealed class Subscriptions(NodeId self, ulong lastSession)
     /// <summary>Adopts a setting if it is later than the present one, and passes it on to all members.</summary>
     public void Adopt(EventSetting setting)
     {
-        if (setting.IsAfter(Setting)) (Setting, _ticket) = (setting, _ticket + 1);
+        if (setting.IsAfter(Setting))
+        {
+            Setting = setting;
+            _ticket++;
+        }
     }
 
     /// <param name="batch">The message.</param>

@@ -49,7 +49,8 @@ internal sealed class WaitLines(WaitQueues queues)
     public void Join(Waiter waiter)
     {
         if (waiter.IsInLines || waiter.Targets[0].Kind == WaitKind.Read || _places + waiter.Lines.Length > MaxPlaces) return;
-        (waiter.IsInLines, _places) = (true, _places + waiter.Lines.Length);
+        waiter.IsInLines = true;
+        _places += waiter.Lines.Length;
         foreach (var (index, id) in waiter.Lines.Index())
         {
             Add(id, new Member(waiter.Ticket, NodeId.None, waiter.Demand, waiter, index));
@@ -61,7 +62,8 @@ internal sealed class WaitLines(WaitQueues queues)
     public void Leave(Waiter waiter)
     {
         if (!waiter.IsInLines) return;
-        (waiter.IsInLines, _places) = (false, _places - waiter.Lines.Length);
+        waiter.IsInLines = false;
+        _places -= waiter.Lines.Length;
         foreach (var id in waiter.Lines)
         {
             Remove(id, new Member(waiter.Ticket, NodeId.None, waiter.Demand));
@@ -89,7 +91,8 @@ internal sealed class WaitLines(WaitQueues queues)
     public bool RequestTurn(Waiter waiter, int index)
     {
         if (LineAhead(waiter, index) is not { } line) return true;
-        (line.Target, waiter.DepartedBefore) = (waiter.Targets[index], line.Departed);
+        line.Target = waiter.Targets[index];
+        waiter.DepartedBefore = line.Departed;
         _denied.Add(waiter.Targets[index]);
         return false;
     }
@@ -131,7 +134,9 @@ internal sealed class WaitLines(WaitQueues queues)
     /// <summary>Counts elements off along a line. If it always moved one by one, busy workers would never get out.</summary>
     private WaitTurn Share(Line line, Waiter waiter, long length)
     {
-        var (left, spare, count) = (length, length, 0);
+        var left = length;
+        var spare = length;
+        var count = 0;
         foreach (var member in line.Members)
         {
             var isAhead = member.Ticket < waiter.Ticket;

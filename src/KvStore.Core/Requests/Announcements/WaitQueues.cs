@@ -44,7 +44,8 @@ internal sealed class WaitQueues
         if (_bytes + bytes > MaxBytes && waiter.Targets.Any(target => !_keys.ContainsKey(target.Key))) return false;
         for (var i = 0; i < waiter.Targets.Count; i++)
         {
-            var (target, entry) = (waiter.Targets[i], Open(waiter.Targets[i].Key));
+            var target = waiter.Targets[i];
+            var entry = Open(waiter.Targets[i].Key);
             if (!entry.Queues.TryGetValue(target.Queue, out var queue)) queue = entry.Queues[target.Queue] = new();
             waiter.Places[i] = queue.AddLast((waiter, i));
         }
@@ -77,7 +78,8 @@ internal sealed class WaitQueues
         foreach (var place in waiter.Places) place.List!.Remove(place);
         for (var i = 0; i < waiter.Targets.Count; i++)
         {
-            var (target, entry) = (waiter.Targets[i], _keys[waiter.Targets[i].Key]);
+            var target = waiter.Targets[i];
+            var entry = _keys[waiter.Targets[i].Key];
             if (!entry.Queues.TryGetValue(target.Queue, out var queue)) continue;
             var unused = Later(waiter.Taken[i], waiter.Pending[i]);
             if (unused == WakeUp.Admitted) unused = WakeUp.Certain;
@@ -175,7 +177,11 @@ internal sealed class WaitQueues
     {
         private readonly LinkedListNode<Entry> _place;
 
-        public Entry(BucketKey key) => (Key, _place) = (key, new LinkedListNode<Entry>(this));
+        public Entry(BucketKey key)
+        {
+            Key = key;
+            _place = new LinkedListNode<Entry>(this);
+        }
 
         public BucketKey Key { get; }
 

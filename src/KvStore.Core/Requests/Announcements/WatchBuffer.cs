@@ -33,19 +33,23 @@ internal sealed class WatchBuffer
     {
         _changes.Clear();
         _changes.TrimExcess();
-        (_looksAgain, Bytes) = (true, 0);
+        _looksAgain = true;
+        Bytes = 0;
     }
 
     /// <summary>Removes the content of the next reply.</summary>
     public (bool LooksAgain, ImmutableArray<Announcement> Changes) Take()
     {
-        var (looksAgain, changes, before) = (_looksAgain, ImmutableArray.CreateBuilder<Announcement>(0), Bytes);
+        var looksAgain = _looksAgain;
+        var changes = ImmutableArray.CreateBuilder<Announcement>(0);
+        var before = Bytes;
         while (before - Bytes <= Registration.MaxBytes && _changes.TryDequeue(out var change))
         {
             changes.Add(change);
             Bytes -= SizeOf(change);
         }
-        (_looksAgain, Replies) = (false, Replies + 1);
+        _looksAgain = false;
+        Replies++;
         return (looksAgain, changes.DrainToImmutable());
     }
 

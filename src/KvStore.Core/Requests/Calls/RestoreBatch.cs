@@ -98,8 +98,10 @@ internal sealed record RestoreBatch(ImmutableArray<RestoredKey> Keys, bool Repla
     /// </summary>
     internal RestoreOutcome WritePart(RestoredKey key, in KeyContent found, ref KeyContent? changed)
     {
-        var (part, expiresAt) = (key.Part!, key.Values[0].ExpiresAt);
-        var (members, isBegun) = (part.Members, part.IsSourceOf(found.RestoreMark));
+        var part = key.Part!;
+        var expiresAt = key.Values[0].ExpiresAt;
+        var members = part.Members;
+        var isBegun = part.IsSourceOf(found.RestoreMark);
         // Complete a partial object from another backup. Keeping it would look like success; replacing it could lose client
         // writes.
         var joins = Replaces ? part.IsOfRun(found.RestoreMark, RunId) : isBegun || RestoredPart.IsUnfinished(found.RestoreMark);
@@ -111,7 +113,8 @@ internal sealed record RestoreBatch(ImmutableArray<RestoredKey> Keys, bool Repla
         if (outcome == RestoreOutcome.Kept) return outcome;
         if (continues)
         {
-            (members, expiresAt) = (found.Members!, found.ExpiresAt);
+            members = found.Members!;
+            expiresAt = found.ExpiresAt;
             foreach (var member in part.Members.From(0))
             {
                 if (Replaces || members.Find(member.Name.Span) is null) members = members.With(member);

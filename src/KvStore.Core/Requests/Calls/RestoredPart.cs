@@ -27,7 +27,9 @@ internal sealed record RestoredPart(Members Members, ulong Source, bool IsFirst 
     public static IEnumerable<RestoredKey> Split(
         RestoredKey key, ObjectType type, ulong source, RequestId savedMark, IEnumerable<Cell> cells)
     {
-        var (members, bytes, isFirst) = (new List<Member>(), 0L, true);
+        var members = new List<Member>();
+        var bytes = 0L;
+        var isFirst = true;
         foreach (var cell in cells)
         {
             if (members.Count > 0 && bytes + cell.Bytes > UsualBytes)
@@ -36,7 +38,9 @@ internal sealed record RestoredPart(Members Members, ulong Source, bool IsFirst 
                 {
                     Part = new RestoredPart(Members.OfSorted(type, members), source, isFirst, IsLast: false),
                 };
-                (members, bytes, isFirst) = ([], 0, false);
+                members = [];
+                bytes = 0;
+                isFirst = false;
             }
             members.Add(cell.ToMember());
             bytes += cell.Bytes;

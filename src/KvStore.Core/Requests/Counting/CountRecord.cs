@@ -41,7 +41,8 @@ internal readonly record struct CountRecord(RingEpoch CreatedAt, long AsOf, KeyT
             Total.Names,
         ];
         Span<byte> bytes = stackalloc byte[1 + (Numbers * ClockCodec.MaxVarint)];
-        (bytes[0], var length) = (Format, 1);
+        bytes[0] = Format;
+        var length = 1;
         foreach (var number in numbers) length += ClockCodec.WriteVarint(bytes[length..], number);
         return bytes[..length].ToArray();
     }

@@ -18,7 +18,9 @@ internal static class MaintainedCountsCodec
         target.Write([Format]);
         foreach (var kept in counts)
         {
-            var (name, created, count) = (kept.Bucket.Name.Value, kept.Bucket.CreatedAt, kept.Count);
+            var name = kept.Bucket.Name.Value;
+            var created = kept.Bucket.CreatedAt;
+            var count = kept.Count;
             target.Write([(byte)name.Length]);
             Encoding.ASCII.GetBytes(name, target);
             Put(target, created.Generation, (long)created.Number, count.AsOf, count.Horizon, count.Moments.Count);

@@ -114,8 +114,13 @@ internal sealed class AdmissionLimit(TimeSpan timeout, int ceiling)
         // Old requests that finish ahead of the young ones are in a queue, however long it is.
         if (_old.Open == 0 || _old.Ended <= _young.Ended)
         {
-            if (_old.Open > 0) (_stalled, _stalledAt) = (_stalled + _old.Open, now);
-            (_old, _young) = (_young, new Generation { Since = now });
+            if (_old.Open > 0)
+            {
+                _stalled += _old.Open;
+                _stalledAt = now;
+            }
+            _old = _young;
+            _young = new Generation { Since = now };
         }
         _old.Ended = _young.Ended = 0;
     }

@@ -17,13 +17,25 @@ internal static class Transit
     public static TimeSpan Of(Ring ring, Distances distances, Func<NodeId, bool> isHealthy)
     {
         if (distances.IsEmpty) return TimeSpan.Zero;
-        var (firstRank, toLeaders, nearest, farthest) = (int.MaxValue, 0L, long.MaxValue, 0L);
+        var firstRank = int.MaxValue;
+        var toLeaders = 0L;
+        var nearest = long.MaxValue;
+        var farthest = 0L;
         foreach (var member in ring.Members)
         {
             if (!isHealthy(member.Id) || (distances.Links.TryGetValue(member.Id, out var link) && !link.IsKnown)) continue;
-            var (rank, time) = (ring.Sites.IndexOf(ring.SiteOf(member.Id)), distances.AllowanceFor(member.Id).Ticks);
-            if (rank < firstRank) (firstRank, toLeaders) = (rank, time);
-            if (time > 0) (nearest, farthest) = (Math.Min(nearest, time), Math.Max(farthest, time));
+            var rank = ring.Sites.IndexOf(ring.SiteOf(member.Id));
+            var time = distances.AllowanceFor(member.Id).Ticks;
+            if (rank < firstRank)
+            {
+                firstRank = rank;
+                toLeaders = time;
+            }
+            if (time > 0)
+            {
+                nearest = Math.Min(nearest, time);
+                farthest = Math.Max(farthest, time);
+            }
         }
         // The nearest site of a remote leader is at most as far from it as this one.
         return farthest == 0 ? default : new TimeSpan(toLeaders + Math.Max(Rounds * Math.Max(nearest, toLeaders), farthest));

@@ -25,7 +25,11 @@ internal sealed class PeerOutbox
 
     public PeerOutbox(ulong from, ulong to, SubscriptionTable own, PubSubOptions options)
     {
-        (_from, _to, _own, _options, _sent) = (from, to, own, options, new SentBatches(options));
+        _from = from;
+        _to = to;
+        _own = own;
+        _options = options;
+        _sent = new SentBatches(options);
         StartSnapshot();
     }
 
@@ -84,7 +88,8 @@ internal sealed class PeerOutbox
         foreach (var batch in _sent.Advance(now, distance, HasUnsent)) batches.Add((peer, batch));
         while (CanSend)
         {
-            var (counts, messages) = (TakeCounts(), TakeMessages());
+            var counts = TakeCounts();
+            var messages = TakeMessages();
             var knownAfterAck = _changes.TryPeek(out var unsent) ? unsent.Version - 1 : version;
             var batch = new PubSubBatch(_from, _to, ++_lastNumber, _startsSnapshot, knownAfterAck >= 0, counts, messages);
             _startsSnapshot = false;
@@ -120,7 +125,8 @@ internal sealed class PeerOutbox
 
     private ImmutableArray<Publication> TakeMessages()
     {
-        var (messages, until) = (ImmutableArray.CreateBuilder<Publication>(), QueuedBytes - _options.BatchBytes);
+        var messages = ImmutableArray.CreateBuilder<Publication>();
+        var until = QueuedBytes - _options.BatchBytes;
         while (QueuedBytes > until && _messages.TryDequeue(out var message))
         {
             messages.Add(message);

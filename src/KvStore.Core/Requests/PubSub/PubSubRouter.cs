@@ -162,9 +162,14 @@ internal sealed class PubSubRouter(ulong process, PubSubOptions options)
 
     private void Apply(Peer peer, PubSubBatch batch, List<Publication> messages)
     {
-        if (batch.StartsSnapshot) (peer.Table, _patterns) = (new SubscriptionTable(), null);
+        if (batch.StartsSnapshot)
+        {
+            peer.Table = new SubscriptionTable();
+            _patterns = null;
+        }
         foreach (var (topic, subscribers) in batch.Counts) Set(peer.Table, topic, subscribers);
-        (peer.Received, peer.IsComplete) = (batch.Number, batch.IsComplete);
+        peer.Received = batch.Number;
+        peer.IsComplete = batch.IsComplete;
         messages.AddRange(batch.Messages.AsSpan());
     }
 

@@ -47,7 +47,8 @@ internal sealed class SentBatches(PubSubOptions options)
         {
             _bytes -= _sent.Dequeue().Bytes;
             _acknowledged = ((_acknowledged?.Bytes ?? 0) + oldest.Bytes, oldest.At);
-            (IsLate, Known) = (false, Math.Max(Known, oldest.KnownAfterAck));
+            IsLate = false;
+            Known = Math.Max(Known, oldest.KnownAfterAck);
         }
     }
 
@@ -61,7 +62,8 @@ internal sealed class SentBatches(PubSubOptions options)
             dropped += sent.Batch.Messages.Length;
             _sent.Enqueue(sent with { Batch = sent.Batch with { Messages = [] } });
         }
-        (_resendAt, _pause) = (TimeSpan.Zero, options.ResendAfter / 2);
+        _resendAt = TimeSpan.Zero;
+        _pause = options.ResendAfter / 2;
         return dropped;
     }
 
@@ -75,7 +77,8 @@ internal sealed class SentBatches(PubSubOptions options)
             var change = now - sentAt > 2 * allowance ? -bytes / 2 : hasBacklog ? bytes : 0;
             _window = Math.Max(options.BatchBytes, Math.Min(_window + change, options.MaxBytesInFlight));
             var followsLoss = _hasResent;
-            (_acknowledged, _hasResent) = (null, false);
+            _acknowledged = null;
+            _hasResent = false;
             if (IsEmpty) return [];
             AwaitOldest(now);
             // The later batches were probably lost with the one that was resent.
@@ -85,14 +88,16 @@ internal sealed class SentBatches(PubSubOptions options)
         IsLate = now - _waitingSince - allowance >= options.LateAfter;
         if (now < _resendAt + allowance) return [];
         _pause = 2 * _pause < options.MaxResendAfter ? 2 * _pause : options.MaxResendAfter;
-        (_resendAt, _hasResent) = (now + _pause, true);
+        _resendAt = now + _pause;
+        _hasResent = true;
         return [_sent.Peek().Batch];
     }
 
     private void AwaitOldest(TimeSpan now)
     {
         _pause = _sent.Peek().Batch.MessageBytes > 2 * options.BatchBytes ? options.MaxResendAfter : options.ResendAfter;
-        (_waitingSince, _resendAt) = (now, now + _pause);
+        _waitingSince = now;
+        _resendAt = now + _pause;
     }
 
     private readonly record struct Sent(PubSubBatch Batch, long Bytes, long KnownAfterAck, TimeSpan At);

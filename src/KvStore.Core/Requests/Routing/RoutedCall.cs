@@ -78,7 +78,9 @@ internal class RoutedCall(TimeSpan arrivedAt, TimeSpan deadline)
         Invariant.Check(Volatile.Read(ref _openAttempt) == 0, "a call has at most one open attempt");
         Invariant.Check(!IsAnsweredLate, "an answered call is not repeated");
         Invariant.Check(!_isInterrupted || term > Term, "an attempt with an unknown outcome is repeated in a higher term");
-        (Term, Via, _isInterrupted) = (term, via, false);
+        Term = term;
+        Via = via;
+        _isInterrupted = false;
         Volatile.Write(ref _openAttempt, ++Attempts);
     }
 

@@ -33,14 +33,16 @@ internal sealed class Eviction(WhenFull action, IReadOnlyList<Victim> victims) :
     {
         foreach (var partition in keys.GroupBy(victim => ring.PartitionOf(bucket.TokenOf(victim.Key))))
         {
-            var (batch, bytes) = (new List<Victim>(), 0L);
+            var batch = new List<Victim>();
+            var bytes = 0L;
             foreach (var victim in partition)
             {
                 batch.Add(victim);
                 bytes += victim.Bytes;
                 if (batch.Count < MaxKeys && bytes < MaxBytes) continue;
                 yield return new Eviction(bucket.WhenFull, batch);
-                (batch, bytes) = ([], 0);
+                batch = [];
+                bytes = 0;
             }
             if (batch.Count > 0) yield return new Eviction(bucket.WhenFull, batch);
         }
@@ -51,7 +53,8 @@ internal sealed class Eviction(WhenFull action, IReadOnlyList<Victim> victims) :
     {
         var fields = new FieldReader(bytes);
         fields.Require(fields.Number() == InvocationFormat.Evict);
-        var (setting, keys) = ((WhenFull)fields.Count(byte.MaxValue), new Victim[fields.Count(MaxKeys)]);
+        var setting = (WhenFull)fields.Count(byte.MaxValue);
+        var keys = new Victim[fields.Count(MaxKeys)];
         for (var i = 0; i < keys.Length; i++) keys[i] = new Victim(fields.Key(), fields.Number(), Bytes: 0, fields.Flag());
         return fields.IsDone && keys.Length > 0 ? new Eviction(setting, keys) : null;
     }

@@ -67,7 +67,10 @@ internal sealed class SizeControl(BucketUse use)
 
         // This count can overtake the writes that have caused it, while they are still being stored.
         if (mayCross && written >= Burst * Limit) _recountUntil = now + BusyPeriod;
-        (_countedAt, _writtenAtCount, _freedSinceCount, _isCounted) = (now, use.Written, 0, false);
+        _countedAt = now;
+        _writtenAtCount = use.Written;
+        _freedSinceCount = 0;
+        _isCounted = false;
         _counts++;
         return true;
     }
@@ -101,7 +104,11 @@ internal sealed class SizeControl(BucketUse use)
     /// <param name="laps">The fraction of this node's partitions whose end the cursor has passed meanwhile.</param>
     public List<Victim> Choose(IReadOnlyList<Victim> sample, double laps)
     {
-        if (_fruitlessLaps >= 3) (Excess, _fruitlessLaps) = (0, 0);
+        if (_fruitlessLaps >= 3)
+        {
+            Excess = 0;
+            _fruitlessLaps = 0;
+        }
         var minRank = _fruitlessLaps > 1 ? 0 : _protectedColdness;
         _samples++;
         _fruitlessLaps += laps;
@@ -119,11 +126,17 @@ internal sealed class SizeControl(BucketUse use)
     public void OnEvicted(long bytes)
     {
         if (Excess > 0 && bytes >= Excess) _behindSince = null;
-        (Excess, _freedSinceCount, _fruitlessLaps) = (Math.Max(0, Excess - bytes), _freedSinceCount + bytes, 0);
+        Excess = Math.Max(0, Excess - bytes);
+        _freedSinceCount += bytes;
+        _fruitlessLaps = 0;
     }
 
     /// <summary>Ends the eviction until the next count.</summary>
-    public void OnFailed() => (Excess, _isCounted) = (0, false);
+    public void OnFailed()
+    {
+        Excess = 0;
+        _isCounted = false;
+    }
 
     /// <summary>Returns the reason to refuse writes that add data, or null. A burst that eviction absorbs is none.</summary>
     /// <param name="now">The current time.</param>

@@ -62,14 +62,20 @@ internal sealed class CommitRoutes(NodeId self, Func<NodeId, bool> isReachable, 
     {
         if (_deciders.TryGetValue(part, out var known) && IsMajority(ring.PreferenceList(known, ring.Replicas), isReachable))
             return known;
-        var (own, best, bestRank) = (ring.PreferenceList(part, ring.Replicas), default(PartitionId?), -1);
+        var own = ring.PreferenceList(part, ring.Replicas);
+        var best = default(PartitionId?);
+        var bestRank = -1;
         foreach (var log in ring.Partitions.Select(partition => ring.PreferenceList(partition, ring.Replicas)))
         {
             if (!IsMajority(log, isReachable)) continue;
             var isAlike = log.AllPrimaries.Length == own.AllPrimaries.Length && log.AllPrimaries.All(own.IsPrimary);
             var isLocal = log.ServingCandidates.FirstOrDefault(node => isReachable(node) && !isSlow(node)) == self;
             var rank = (isAlike ? 2 : 0) + (isLocal ? 1 : 0);
-            if (rank > bestRank) (best, bestRank) = (log.Partition, rank);
+            if (rank > bestRank)
+            {
+                best = log.Partition;
+                bestRank = rank;
+            }
             if (isAlike && isLocal) break;
         }
 

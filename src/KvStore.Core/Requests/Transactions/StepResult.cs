@@ -66,8 +66,8 @@ internal readonly record struct StepResult(
             {
                 Stamp = BinaryPrimitives.ReadUInt64LittleEndian(answer.Span[1..]),
             },
-        _ when answer.Span is [(<= (byte)StepOutcome.OverBudget or (byte)StepOutcome.Read) and var outcome, ..] =>
-            new((StepOutcome)outcome, answer[1..]),
+        _ when answer.Span is [<= (byte)StepOutcome.OverBudget or (byte)StepOutcome.Read, ..] =>
+            new((StepOutcome)answer.Span[0], answer[1..]),
         _ => new(StepOutcome.ReplyLost, Failure: CommandFailure.Forgotten),
     };
 

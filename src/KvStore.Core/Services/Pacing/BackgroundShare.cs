@@ -38,11 +38,18 @@ internal sealed class BackgroundShare
     /// <param name="roundTrip">The longest round trip to another site.</param>
     public double At(TimeSpan now, long requests, TimeSpan latency, TimeSpan roundTrip = default)
     {
-        var (elapsed, count) = (now - _sampledAt, requests - _requests);
+        var elapsed = now - _sampledAt;
+        var count = requests - _requests;
         if (elapsed < Window) return _share;
-        if (count < IdleRate * elapsed.TotalSeconds) (_share, _baseline) = (1, null);
+        if (count < IdleRate * elapsed.TotalSeconds)
+        {
+            _share = 1;
+            _baseline = null;
+        }
         else Adjust((latency - _latency) / count, elapsed, noise: roundTrip / Math.Sqrt(count));
-        (_sampledAt, _requests, _latency) = (now, requests, latency);
+        _sampledAt = now;
+        _requests = requests;
+        _latency = latency;
         return _share;
     }
 
@@ -54,7 +61,8 @@ internal sealed class BackgroundShare
         if (_baseline is not { } baseline || elapsed >= Undisturbed)
         {
             // Work at the full share may have disturbed this window. The next one then sets the baseline.
-            (_share, _baseline) = (Min, _share <= Min || elapsed >= Undisturbed ? mean : null);
+            _baseline = _share <= Min || elapsed >= Undisturbed ? mean : null;
+            _share = Min;
             return;
         }
         // The load has fallen since the baseline was set.

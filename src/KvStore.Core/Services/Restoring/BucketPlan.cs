@@ -19,7 +19,8 @@ internal sealed record BucketPlan(ImmutableArray<BucketChange> Changes, string? 
     /// the backup's settings.</param>
     public static BucketPlan Of(BucketDefinition saved, int savedVersion, Ring ring, bool isEmpty)
     {
-        var (name, found) = (saved.Name, ring.Buckets.IsImplicit(saved.Name) ? null : ring.Buckets.Find(saved.Name));
+        var name = saved.Name;
+        var found = ring.Buckets.IsImplicit(saved.Name) ? null : ring.Buckets.Find(saved.Name);
         if (name == FunctionBucket.Name) return new BucketPlan(found is null ? [FunctionBucket.CreationIn(ring.Buckets)] : []);
         if (name == TableBucket.Name) return new BucketPlan(found is null ? [TableBucket.CreationIn(ring.Buckets)] : []);
         if (found is not null && !isEmpty)

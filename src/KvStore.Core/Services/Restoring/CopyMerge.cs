@@ -111,12 +111,13 @@ internal sealed class CopyMerge(
         var name = new BucketKey(bucket.Name, key);
         if (sides.TrueForAll(side => side.State.StateEquals(sides[0].State)))
             return sides[0].Copy.ReadCells(name, sides[0].State.Cells, type);
-        var (cells, clock) = (Enumerable.Empty<Cell>(), VersionVector.Empty);
+        var cells = Enumerable.Empty<Cell>();
+        var clock = VersionVector.Empty;
         foreach (var (copy, state) in sides)
         {
             var known = IsCompletePrimary(copy) ? state.Context.Join(copy.Seen()) : state.Context;
-            var (ourKnownWrites, theirKnownWrites) =
-                (new KnownWrites(clock, SeenEvents.None), new KnownWrites(known, SeenEvents.None));
+            var ourKnownWrites = new KnownWrites(clock, SeenEvents.None);
+            var theirKnownWrites = new KnownWrites(known, SeenEvents.None);
             cells = Cell.Pair(cells, copy.ReadCells(name, state.Cells, type))
                 .Select(pair => Cell.Merge(pair.Ours, ourKnownWrites, pair.Theirs, theirKnownWrites)).OfType<Cell>();
             clock = clock.Join(known);

@@ -22,7 +22,8 @@ internal sealed class LogCopies
     /// <param name="open">The batch in its open slot, or null.</param>
     public LogCopies(BucketDefinition bucket, IRowReader rows, LogBatch? open)
     {
-        (_bucket, _rows) = (new BucketRows(bucket), new RowDraft(rows));
+        _bucket = new BucketRows(bucket);
+        _rows = new RowDraft(rows);
         foreach (var write in open?.Writes ?? []) _rows.Apply(write);
     }
 

@@ -22,7 +22,9 @@ internal static class AuditEndpoints
 
     private static async Task<IResult> Read(KvNode node, IQueryCollection query)
     {
-        var (account, action, outcome) = ((string?)query["account"], query["action"].ToString(), (string?)query["outcome"]);
+        var account = (string?)query["account"];
+        var action = query["action"].ToString();
+        var outcome = (string?)query["outcome"];
         var limit = UsualEntries;
         if (query.ContainsKey("limit")
             && !(int.TryParse(query["limit"], CultureInfo.InvariantCulture, out limit) && limit is >= 1 and <= MaxEntries))

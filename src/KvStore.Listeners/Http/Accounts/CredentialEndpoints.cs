@@ -28,7 +28,9 @@ internal sealed class CredentialEndpoints(KvNode node)
     {
         const string passwords = $"{AccountEndpoints.Path}/passwords", keys = $"{AccountEndpoints.Path}/access-keys";
         const string certificates = $"{AccountEndpoints.Path}/certificates";
-        var (self, post, delete) = (new CredentialEndpoints(node), HttpMethods.Post, HttpMethods.Delete);
+        var self = new CredentialEndpoints(node);
+        var post = HttpMethods.Post;
+        var delete = HttpMethods.Delete;
         routes.MapWithBody(post, passwords, Rule("account password add") with { AllowsOwner = true }, self.AddPassword);
         routes.MapChange(
             delete, $"{passwords}/{{id}}", Rule("account password remove") with { AllowsOwner = true }, self.RemovePassword);
@@ -79,7 +81,9 @@ internal sealed class CredentialEndpoints(KvNode node)
     private async Task<IResult> RemovePassword(HttpRequest request)
     {
         if (OwnerRefusal(request) is { } refusal) return refusal;
-        var (name, id, isAdmin) = (NameIn(request), (string)request.RouteValues["id"]!, IsAdmin(request));
+        var name = NameIn(request);
+        var id = (string)request.RouteValues["id"]!;
+        var isAdmin = IsAdmin(request);
         if (node.Accounts.Catalogue.Find(name) is { } known && Find(known) is { } found)
             RequestAccess.Of(request).Detail = $"password_id={found.Id}";
         var change = new AccountChange.Alter(
@@ -127,7 +131,11 @@ internal sealed class CredentialEndpoints(KvNode node)
         return await AccountResponses.Change(
             node, request,
             new AccountChange.Alter(NameIn(request), account => account with { AccessKeys = account.AccessKeys.Add(key) }),
-            response => (response["access_key_id"], response["secret_access_key"]) = (key.Id, secret));
+            response =>
+            {
+                response["access_key_id"] = key.Id;
+                response["secret_access_key"] = secret;
+            });
     }
 
     private Task<IResult> RemoveAccessKey(HttpRequest request)

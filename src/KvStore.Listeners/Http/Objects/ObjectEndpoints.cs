@@ -54,7 +54,8 @@ internal sealed class ObjectEndpoints(KeySpaces spaces)
 
     private async Task<Outcome<IResult>> Run(HttpContext context, ObjectRoute route, RequestMemory.Share share)
     {
-        var (request, isRead) = (context.Request, HttpMethods.IsGet(route.Method));
+        var request = context.Request;
+        var isRead = HttpMethods.IsGet(route.Method);
         if (!ValueRequest.Find(request, context.GetRouteValue("bucket") as string, spaces, route.Parameters)
             .TryGet(out var asked, out var problem))
             return problem;
@@ -68,8 +69,8 @@ internal sealed class ObjectEndpoints(KeySpaces spaces)
         if (answer is Reply.Error wrong) return ProblemOf(wrong);
         var result = call.Show(answer);
         // JSON escapes can exceed the reservation. The reply to a write may hold the only copy of an element.
-        if (result is FileContentHttpResult bytes && bytes.FileContents.Length - share.Held is > 0 and var more
-            && !share.TryTake(more))
+        var more = result is FileContentHttpResult bytes ? bytes.FileContents.Length - share.Held : 0;
+        if (more > 0 && !share.TryTake(more))
         {
             if (isRead) return ValueBody.Busy;
             share.Change(more);

@@ -69,7 +69,8 @@ internal sealed class AclChanges(RespAccounts accounts)
             {
                 if (Violation.Of(login.Rights, Access.Of(Role.Admin).As(command)) is { } lost)
                     return lost.Error(login.Account, "acl");
-                var (before, reply) = (accounts.Catalogue, await attempt());
+                var before = accounts.Catalogue;
+                var reply = await attempt();
                 var hasLost = reply is RespReply.Error { Code: "ERR" } && accounts.Catalogue != before;
                 if (!hasLost || tries == MaxTries) return reply;
             }

@@ -44,7 +44,8 @@ internal sealed class AclCommand(RespListener listener)
 
     private async ValueTask<RespResult> Execute(RespRequest request)
     {
-        var (session, arguments) = (request.Session, request.Arguments);
+        var session = request.Session;
+        var arguments = request.Arguments;
         return (RespArguments.Keyword(arguments[0]), arguments.Count) switch
         {
             ("SETUSER", > 1) => await _changes.Set(session, RespArguments.Text(arguments[1]), [.. arguments.Skip(2)]),

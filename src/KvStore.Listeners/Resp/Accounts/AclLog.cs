@@ -29,7 +29,8 @@ internal sealed class AclLog(TimeProvider time)
     /// <param name="account">To whom.</param>
     public void Add(RespSession session, string reason, string name, string account)
     {
-        var (now, context) = (Now, session.Transaction is { IsOpen: true } ? "multi" : "toplevel");
+        var now = Now;
+        var context = session.Transaction is { IsOpen: true } ? "multi" : "toplevel";
         var what = new Denied(reason, context, Cut(name), account);
         lock (_lock)
         {

@@ -41,7 +41,8 @@ internal static class AclRules
     public static Account Apply(Account account, IEnumerable<ReadOnlyMemory<byte>> rules)
     {
         // A role allows more at the other ports, so an account with rules gets one only if its commands start over.
-        var (rights, mayBeRole) = (WithCommands(account.Rights), account.Rights.Commands is null);
+        var rights = WithCommands(account.Rights);
+        var mayBeRole = account.Rights.Commands is null;
         foreach (var text in JoinSelectors(rules))
         {
             var keyword = text.ToLowerInvariant();

@@ -24,7 +24,8 @@ internal sealed class CommandGuard(RespAccounts accounts)
     /// <summary>Returns the error for a command that the connection may not send, or null. Called by its reader.</summary>
     public RespReply.Error? Refusal(RespCommandInfo info, RespCommand command, RespSession session)
     {
-        var (rights, arguments) = (session.Login.Rights, command.Arguments);
+        var rights = session.Login.Rights;
+        var arguments = command.Arguments;
         if (rights.Role == Role.Admin || info.Check(rights, arguments, session) is not { } violation) return null;
         var rule = info.Rule!.For(arguments);
         // Libraries probe for subcommands, and expect this error from a server that lacks one.
@@ -32,7 +33,8 @@ internal sealed class CommandGuard(RespAccounts accounts)
             return new RespReply.Error("ERR", $"unknown subcommand '{RespArguments.Text(arguments[0])}'. Try {info.Name} HELP.");
         if (info.Name == "WATCH" && session.Transaction is not { IsOpen: true })
             (session.Transaction ??= new RespTransaction()).IsBlind = true;
-        var (name, account) = (session.Statistics.Of(info, arguments).Name, session.Login.Account);
+        var name = session.Statistics.Of(info, arguments).Name;
+        var account = session.Login.Account;
         accounts.Denials.Add(session, violation.Reason, violation.Denial == Denial.Role ? name : violation.Name, account);
         if (rule.IsAudited || rule.Role == Role.Admin)
             _ = Record(info, command, session, session.Selected.Value, AuditOutcome.Denied);

@@ -31,7 +31,8 @@ internal sealed record CommandRule(Role Role, RuleScope Scope = RuleScope.None)
         Rights rights, CommandMetadata command, IReadOnlyList<ReadOnlyMemory<byte>> arguments, RespSession session)
     {
         if (Role == default) return null;
-        var (name, first) = (command.Name, arguments.Count > 0 ? arguments[0] : default);
+        var name = command.Name;
+        var first = arguments.Count > 0 ? arguments[0] : default;
         return Scope switch
         {
             RuleScope.Keys => CheckKeys(rights, command, arguments, session.Selected),

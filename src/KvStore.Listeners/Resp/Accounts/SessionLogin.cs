@@ -40,7 +40,11 @@ internal sealed class SessionLogin(Action close)
         StopWatching();
         _current = login;
         if (login is null) return;
-        lock (_lock) (_revocation, _watch) = (login.Revoked.Register(close), login.WatchRights(Review));
+        lock (_lock)
+        {
+            _revocation = login.Revoked.Register(close);
+            _watch = login.WatchRights(Review);
+        }
         Review();
     }
 
@@ -51,7 +55,8 @@ internal sealed class SessionLogin(Action close)
         {
             _revocation.Unregister();
             _watch?.Dispose();
-            (_revocation, _watch) = (default, null);
+            _revocation = default;
+            _watch = null;
         }
     }
 

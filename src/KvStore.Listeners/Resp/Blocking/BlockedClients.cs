@@ -22,7 +22,8 @@ internal sealed class BlockedClients : IChangeReader, IPlaceReader
 
     public BlockedClients(KeyValueGateway gateway)
     {
-        (_gateway, _lines) = (gateway, new WaitLines(_queues));
+        _gateway = gateway;
+        _lines = new WaitLines(_queues);
         Announcements.PlaceReader = this;
     }
 

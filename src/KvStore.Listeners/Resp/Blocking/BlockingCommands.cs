@@ -82,7 +82,9 @@ internal sealed class BlockingCommands(KeyAccess keys)
     /// <summary>Resolves <c>$</c> once, so that every look asks for the entries after the same ID.</summary>
     private async Task<RespReply> Run(RespRequest request, StreamRead read, BucketDefinition bucket)
     {
-        var (ids, began, connection) = (read.Ids.ToArray(), Gateway.Time.GetTimestamp(), request.Blocking!);
+        var ids = read.Ids.ToArray();
+        var began = Gateway.Time.GetTimestamp();
+        var connection = request.Blocking!;
         foreach (var index in Enumerable.Range(0, ids.Length).Where(read.StartsAtLastId))
         {
             RespReply last;

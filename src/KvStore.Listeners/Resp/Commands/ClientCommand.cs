@@ -30,7 +30,8 @@ internal static class ClientCommand
 
     private static RespResult Execute(RespListener listener, RespRequest request)
     {
-        var (session, arguments) = (request.Session, request.Arguments);
+        var session = request.Session;
+        var arguments = request.Arguments;
         var name = RespArguments.Keyword(arguments[0]);
         if (name == "KILL" && arguments.Count > 1) return ClientControl.Kill(listener, session, arguments);
         return (name, arguments.Count) switch

@@ -44,7 +44,8 @@ internal static class ClientControl
     private static RespReply.Error? ParseFilter(
         string name, ReadOnlyMemory<byte> value, RespSession caller, out Func<RespSession, bool> filter)
     {
-        var (text, isNumber) = (RespArguments.Text(value), ArgumentParser.TryInteger(value, out var number));
+        var text = RespArguments.Text(value);
+        var isNumber = ArgumentParser.TryInteger(value, out var number);
         filter = _ => true;
         switch (name)
         {
@@ -67,8 +68,11 @@ internal static class ClientControl
             case "USER":
                 filter = session => session.Login.Account == text;
                 return null;
-            case "SKIPME" when RespArguments.Keyword(value) is ("YES" or "NO") and var choice:
-                filter = session => choice == "NO" || session != caller;
+            case "SKIPME" when RespArguments.Keyword(value) == "YES":
+                filter = session => session != caller;
+                return null;
+            case "SKIPME" when RespArguments.Keyword(value) == "NO":
+                filter = static _ => true;
                 return null;
             default:
                 return RespArguments.Syntax;

@@ -52,9 +52,12 @@ internal static class ClientListing
 
     public static string Fields(RespSession session)
     {
-        var (activity, tracking) = (session.Activity, session.Tracking);
+        var activity = session.Activity;
+        var tracking = session.Tracking;
         var transaction = session.Transaction is { IsOpen: true } open ? open : null;
-        var (input, queued, output) = (activity.UnparsedBytes, transaction?.Bytes ?? 0, session.UnsentBytes);
+        var input = activity.UnparsedBytes;
+        var queued = transaction?.Bytes ?? 0;
+        var output = session.UnsentBytes;
         var flags = string.Concat(
             session.IsMonitor ? "O" : "", session.IsSubscribed ? "P" : "", transaction is null ? "" : "x",
             session.IsBlocked ? "b" : "", tracking is null ? "" : "t", tracking is { IsRedirectBroken: true } ? "R" : "",

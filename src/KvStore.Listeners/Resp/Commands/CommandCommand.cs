@@ -28,7 +28,8 @@ internal static class CommandCommand
 
     private static RespReply Execute(RespListener listener, RespRequest request)
     {
-        var (table, arguments) = (listener.Commands, request.Arguments);
+        var table = listener.Commands;
+        var arguments = request.Arguments;
         if (arguments.Count == 0) return new RespReply.Array([.. table.All.Select(CommandDescription.Info)]);
         if (arguments.Count > MaxNames) return TooMany;
         switch (RespArguments.Keyword(arguments[0]))
@@ -60,7 +61,8 @@ internal static class CommandCommand
     /// <summary>Returns the reply to HELP, or Redis's error for a subcommand that matches none of a command's forms.</summary>
     public static RespReply OtherSubcommand(RespListener listener, RespRequest request)
     {
-        var (name, sent) = (RespArguments.Keyword(request.Arguments[0]), RespArguments.Text(request.Arguments[0]));
+        var name = RespArguments.Keyword(request.Arguments[0]);
+        var sent = RespArguments.Text(request.Arguments[0]);
         var known = Find(listener.Commands, $"{request.Name}|{name}");
         return known is null ? new RespReply.Error("ERR", $"unknown subcommand '{sent}'. Try {request.Name} HELP.")
             : !known.Takes(request.Arguments.Count + 1) ? RespArguments.WrongNumber(known.Name)

@@ -64,7 +64,8 @@ internal static class CommandDescription
     {
         var flags = Statuses(
             Routed(command) != command.Keys ? ["not_key"] : command.IsWrite ? ["RW", "access", "update"] : ["RO", "access"]);
-        if (Routed(command) is ( > 0 and var first, var last, var step))
+        var (first, last, step) = Routed(command);
+        if (first > 0)
         {
             yield return Keys(
                 Rule("index", ("index", first)),

@@ -84,11 +84,13 @@ internal static class ConfigCommand
 
     private static async ValueTask<RespReply> Set(List<ConfigParameter> parameters, RespRequest request)
     {
-        var (arguments, changes) = (request.Arguments, new List<(ConfigParameter Parameter, string Value)>());
+        var arguments = request.Arguments;
+        var changes = new List<(ConfigParameter Parameter, string Value)>();
         if (arguments.Count % 2 == 0) return RespArguments.Syntax;
         for (var i = 1; i < arguments.Count; i += 2)
         {
-            var (name, value) = (RespArguments.Text(arguments[i]), RespArguments.Text(arguments[i + 1]));
+            var name = RespArguments.Text(arguments[i]);
+            var value = RespArguments.Text(arguments[i + 1]);
             var parameter = parameters.Find(known => known.Name.Equals(name, StringComparison.OrdinalIgnoreCase));
             if (parameter?.Set is null)
             {

@@ -43,7 +43,8 @@ internal static class ConnectionCommands
 
     private static async ValueTask<RespReply> Hello(RespListener listener, RespRequest request)
     {
-        var (session, arguments) = (request.Session, request.Arguments);
+        var session = request.Session;
+        var arguments = request.Arguments;
         var version = session.Version;
         var name = session.Name;
         if (arguments.Count > 0)
@@ -77,7 +78,8 @@ internal static class ConnectionCommands
                 "HELLO must be called with the client already authenticated, otherwise the HELLO <proto> AUTH <user> <pass> "
                 + "option can be used to authenticate the client and select the RESP protocol version at the same time");
         }
-        (session.Version, session.Name) = (version, name);
+        session.Version = version;
+        session.Name = name;
         session.Login.Set(login);
         return RespListener.Handshake(session);
     }
@@ -104,7 +106,8 @@ internal static class ConnectionCommands
         var session = request.Session;
         if (index >= 0 && index < session.DatabaseCount)
         {
-            (session.Database, session.HasSelected) = ((int)index, true);
+            session.Database = (int)index;
+            session.HasSelected = true;
             return RespReply.Ok;
         }
         session.HasSelected ??= false;

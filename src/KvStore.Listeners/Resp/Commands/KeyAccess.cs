@@ -56,7 +56,8 @@ internal sealed class KeyAccess(KeySpaces spaces)
         var arguments = request.Arguments;
         if (!SpaceOf(request).TryGet(out var space, out _) || !Key.TryCreate(arguments[0], out var name, out _))
             return false;
-        var (key, invocation) = (new BucketKey(request.Bucket, name), new Invocation(request.Name, arguments));
+        var key = new BucketKey(request.Bucket, name);
+        var invocation = new Invocation(request.Name, arguments);
         var isStarted = TryStartSet(space, key, invocation, caller, request.Cancelled);
         if (isStarted) return true;
         if (!CommandTable.TryParseAs(definition, invocation, out var command, out _) || command is not KeyCommand one)

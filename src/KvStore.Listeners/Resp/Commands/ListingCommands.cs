@@ -28,7 +28,8 @@ internal static class ListingCommands
 
     public static IEnumerable<RespCommandInfo> All(KeySpaces spaces)
     {
-        var (listing, ahead) = (new KeyListing(spaces), new Lazy<ScanReadAhead>(() => new(spaces.Gateway.Runtime)));
+        var listing = new KeyListing(spaces);
+        var ahead = new Lazy<ScanReadAhead>(() => new(spaces.Gateway.Runtime));
         return
         [
             Listing(RespCommandGroup.Generic, "KEYS", 2,
@@ -63,7 +64,8 @@ internal static class ListingCommands
         var pattern = request.Arguments[0];
         if (pattern.Length > GlobPattern.MaxBytes) return RespArguments.PatternTooLong;
         var found = new List<RespReply>();
-        var (bytes, fits) = (0L, true);
+        var bytes = 0L;
+        var fits = true;
         bool IsTooMuch() => found.Count > MaxKeys || bytes > RespLimits.MaxReplyBytes;
         var occupied = await listing.Occupied(request.Bucket, request.Cancelled, request.Session.Share());
         var problem = await listing.Preferring(pattern).Each(request.Bucket, keys =>
@@ -86,7 +88,9 @@ internal static class ListingCommands
     /// <summary>The nodes' counts include every key, so those of a limited account are found by a scan.</summary>
     private static async ValueTask<RespResult> Count(KeyListing listing, RespRequest request)
     {
-        var (share, count, problem) = (request.Session.Share(), 0L, default(Problem));
+        var share = request.Session.Share();
+        var count = 0L;
+        var problem = default(Problem);
         if (ReadsAll(request)) (await listing.Count(request.Bucket, request.Cancelled, share)).TryGet(out count, out problem);
         else problem = await listing.Each(request.Bucket, CountPage, request.Cancelled, share);
         return problem is null ? RespArguments.Integer(count) : RespArguments.Error(problem);

@@ -53,7 +53,8 @@ internal static class MaxMemory
         var change = new BucketChange.Alter(bucket.Name, bucket.Quorum, bucket.DefaultTtl);
         for (var i = 1; i < request.Arguments.Count; i += 2)
         {
-            var (name, value) = (RespArguments.Text(request.Arguments[i]), RespArguments.Text(request.Arguments[i + 1]));
+            var name = RespArguments.Text(request.Arguments[i]);
+            var value = RespArguments.Text(request.Arguments[i + 1]);
             if (name.Equals(Size, StringComparison.OrdinalIgnoreCase)) change = change with { MaxBytes = BytesOf(value) };
             if (!name.Equals(Policy, StringComparison.OrdinalIgnoreCase)) continue;
             change = change with { WhenFull = ActionOf(value), EvictBy = OrderOf(value) };

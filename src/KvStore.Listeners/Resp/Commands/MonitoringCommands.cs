@@ -60,7 +60,8 @@ internal static class MonitoringCommands
 
     private static RespReply SlowLog(RespListener listener, RespRequest request)
     {
-        var (log, arguments) = (listener.Connections.Statistics.SlowLog, request.Arguments);
+        var log = listener.Connections.Statistics.SlowLog;
+        var arguments = request.Arguments;
         switch (RespArguments.Keyword(arguments[0]), arguments.Count)
         {
             case ("GET", 1 or 2):

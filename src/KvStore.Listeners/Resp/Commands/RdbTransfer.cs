@@ -90,7 +90,8 @@ internal sealed class RdbTransfer(KeySpaces spaces, RespSession session)
                 var keys = rest[..Math.Min(_reads, rest.Length)];
                 var pages = await Task.WhenAll(keys.Select(key => FirstPage(new BucketKey(bucket, key), cancelled)));
                 var largest = pages.Max(page => page is null ? 0 : page.Value.Length + page.Members.Sum(BytesOf));
-                (rest, _reads) = (rest[keys.Length..], Math.Clamp(ReadBytes / (largest + 1), 1, Math.Min(2 * _reads, MaxReads)));
+                rest = rest[keys.Length..];
+                _reads = Math.Clamp(ReadBytes / (largest + 1), 1, Math.Min(2 * _reads, MaxReads));
                 foreach (var (key, page) in keys.Zip(pages))
                 {
                     if (page is not null) yield return (key, page);

@@ -55,7 +55,8 @@ internal sealed class SyncCommands(KeySpaces spaces)
 
     private static RespReply Configure(RespRequest request)
     {
-        var (arguments, options) = (request.Arguments, request.Session.SyncOptions);
+        var arguments = request.Arguments;
+        var options = request.Session.SyncOptions;
         if (arguments.Count % 2 != 0) return RespArguments.Syntax;
         for (var i = 0; i < arguments.Count; i += 2)
         {

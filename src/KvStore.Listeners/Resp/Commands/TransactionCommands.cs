@@ -89,12 +89,15 @@ internal static class TransactionCommands
     {
         if (request.Transaction is not { } transaction) return new RespReply.Error("ERR", "EXEC without MULTI");
         if (transaction.IsSpoiled) return Spoiled;
-        var (session, rights) = (request.Session, request.Session.Rights);
+        var session = request.Session;
+        var rights = request.Session.Rights;
         if (transaction.IsBlind || transaction.Watched.Keys.Any(key => !rights.Allows(Access.ToKey(Role.Read, key).As("WATCH"))))
             return RespReply.NullArray;
         if (transaction.Watched.Keys.Any(key => key.Bucket != request.Bucket))
             return RespArguments.Error(MultiKeyRunner.InTwoBuckets);
-        var (steps, sent, bytes) = (new List<Step>(), new List<Invocation>(), 0L);
+        var steps = new List<Step>();
+        var sent = new List<Invocation>();
+        var bytes = 0L;
         foreach (var (info, command) in transaction.Commands)
         {
             var step = new Step(info, request with
@@ -124,7 +127,9 @@ internal static class TransactionCommands
     /// <summary>Interleaves the leader's replies with those of the commands that have no keys.</summary>
     private static async Task<RespReply> Gather(List<Step> steps, RespReply.Array fromLeader)
     {
-        var (replies, next, bytes) = (new List<RespReply>(steps.Count), 0, 0L);
+        var replies = new List<RespReply>(steps.Count);
+        var next = 0;
+        var bytes = 0L;
         foreach (var (info, request, unknown) in steps)
         {
             replies.Add(unknown is not null ? RetryCodes.InTransaction(RespArguments.Error(unknown))

@@ -65,7 +65,8 @@ internal static class WaitCommands
     private static Outcome<(int Stored, int Synced)> Copies(KeySpaces spaces, RespRequest request)
     {
         if (!spaces.Bucket(request.Bucket).TryGet(out var bucket, out var problem)) return problem;
-        var (quorum, storage) = (spaces.Ring.InForce(bucket.Quorum), spaces.Gateway.Storage);
+        var quorum = spaces.Ring.InForce(bucket.Quorum);
+        var storage = spaces.Gateway.Storage;
         var syncsAll = bucket.IsStrong || storage.Sync == Storage.Durability.Group;
         return (quorum.W, storage.InMemory ? 0 : syncsAll ? quorum.W : quorum.DW);
     }

@@ -49,7 +49,8 @@ internal sealed class FailoverCommands(RespListener listener)
     {
         if (listener.Failover is not { MasterName: { Length: > 0 } name } failover || request.Session.Slots is not null)
             return Off;
-        var (arguments, view) = (request.Arguments, failover.View());
+        var arguments = request.Arguments;
+        var view = failover.View();
         var isKnown = arguments.Count == 2 && RespArguments.Text(arguments[1]) == name;
         return (RespArguments.Keyword(arguments[0]), arguments.Count) switch
         {

@@ -31,13 +31,16 @@ internal sealed class InfoCommand(
     private async ValueTask<RespResult> Execute(RespRequest request)
     {
         var named = request.Arguments.Select(RespArguments.Keyword).ToHashSet();
-        var (session, connections, text) = (request.Session, listener.Connections, new InfoText());
+        var session = request.Session;
+        var connections = listener.Connections;
+        var text = new InfoText();
         var counts = named.Count == 0 ? RecentCounts(request) : null;
         var libraries =
             counts is null && IsWanted("Memory") ? scripting.ReadLibraries(InPassing, request.Cancelled) : Task.CompletedTask;
         if (IsWanted("Keyspace")) counts ??= await Count(request, named.Contains("KEYSPACE") ? AskedByName : InPassing);
         await libraries;
-        var (gateway, bucket) = (listener.Spaces.Gateway, MaxMemory.BucketOf(listener, request));
+        var gateway = listener.Spaces.Gateway;
+        var bucket = MaxMemory.BucketOf(listener, request);
         var size = IsWanted("Memory") ? await SizeOf(bucket, session) : default;
 
         if (Begin("Server")) _process.Server(text, session);
@@ -94,7 +97,8 @@ internal sealed class InfoCommand(
     /// <summary>Null unless every database was counted in time: a missing line would mean that its database is empty.</summary>
     private async Task<DatabaseCounts?> Count(RespRequest request, TimeSpan timeout)
     {
-        var (counting, session) = (listener.Spaces.Counting, request.Session);
+        var counting = listener.Spaces.Counting;
+        var session = request.Session;
         var began = counting.Time.GetTimestamp();
         var epoch = listener.Spaces.Ring.Epoch;
         var zero = ZeroOf(request);

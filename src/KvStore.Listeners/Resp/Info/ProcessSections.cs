@@ -54,7 +54,8 @@ internal sealed class ProcessSections(ListenerRuntime runtime)
     /// </summary>
     public void Memory(InfoText text, ScriptUsage scripts, long clientBytes, BucketDefinition? bucket, BucketSize size)
     {
-        var (resident, heap) = (Environment.WorkingSet, GC.GetGCMemoryInfo());
+        var resident = Environment.WorkingSet;
+        var heap = GC.GetGCMemoryInfo();
         var allocated = heap.HeapSizeBytes - heap.FragmentedBytes;
         var isLimited = bucket is { MaxBytes: > 0 };
         var used = isLimited ? size.Bytes : resident;

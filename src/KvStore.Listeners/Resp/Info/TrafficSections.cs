@@ -27,7 +27,9 @@ internal static class TrafficSections
 
     public static void Stats(InfoText text, RespConnections connections, PubSubHub pubSub, TrackingTable tracking, long evicted)
     {
-        var (counted, now, tracked) = (connections.Statistics, connections.Runtime.CoarseMilliseconds, tracking.Counts);
+        var counted = connections.Statistics;
+        var now = connections.Runtime.CoarseMilliseconds;
+        var tracked = tracking.Counts;
         text.Add("total_connections_received", connections.Accepted).Add("total_commands_processed", counted.Replies.Total)
             .Add("instantaneous_ops_per_sec", counted.Replies.PerSecond(now))
             .Add("total_net_input_bytes", counted.InputBytes.Total).Add("total_net_output_bytes", counted.OutputBytes.Total)
@@ -59,7 +61,8 @@ internal static class TrafficSections
     {
         foreach (var command in statistics.Commands)
         {
-            var (calls, time) = (command.Calls, command.Microseconds);
+            var calls = command.Calls;
+            var time = command.Microseconds;
             if (calls + command.Rejected == 0) continue;
             text.Add($"cmdstat_{command.Name}", string.Create(CultureInfo.InvariantCulture,
                 $"calls={calls},usec={time},usec_per_call={(double)time / Math.Max(1, calls):F2},"

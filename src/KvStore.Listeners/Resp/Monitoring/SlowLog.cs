@@ -41,7 +41,8 @@ internal sealed class SlowLog
     /// <summary>Logs a command if it was slow.</summary>
     public void Observe(RespSession session, PipelinedCommand command)
     {
-        var (microseconds, threshold) = (command.Duration.Ticks / TimeSpan.TicksPerMicrosecond, SlowerThan);
+        var microseconds = command.Duration.Ticks / TimeSpan.TicksPerMicrosecond;
+        var threshold = SlowerThan;
         if (microseconds >= threshold && threshold >= 0)
             Add(session, command.Sent!, command.ArgumentBytes, microseconds, command.Origin?.Partitions ?? 0);
     }
@@ -73,7 +74,8 @@ internal sealed class SlowLog
     private void Add(RespSession session, RespCommand command, long argumentBytes, long microseconds, int partitions)
     {
         object kept = argumentBytes <= SmallBytes && !LoggedCommand.MayHoldSecret(command) ? command : WordsOf(command);
-        var (name, at) = (session.Name, session.Runtime.Time.GetUtcNow());
+        var name = session.Name;
+        var at = session.Runtime.Time.GetUtcNow();
         if (name.Length > MaxWordBytes) name = name[..MaxWordBytes];
         lock (_lock)
         {

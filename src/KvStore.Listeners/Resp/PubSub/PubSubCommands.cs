@@ -24,7 +24,9 @@ internal sealed class PubSubCommands
     public PubSubCommands(RespListener listener)
     {
         var gateway = listener.Spaces.Gateway;
-        (_listener, _hub, _channels) = (listener, gateway.PubSub, new ChannelRights(listener.Spaces));
+        _listener = listener;
+        _hub = gateway.PubSub;
+        _channels = new ChannelRights(listener.Spaces);
         _hub.Local = _subscribers = new Subscribers(_hub, gateway.Memory.Limit / 2, _channels.MayReceive);
     }
 
@@ -92,7 +94,8 @@ internal sealed class PubSubCommands
     /// <summary>Replies with one push for each topic, once the other nodes know of the change.</summary>
     private async ValueTask<RespResult> Confirm(RespRequest request, IEnumerable<(RespReply Name, int Count)> topics)
     {
-        var (output, verb) = (new ArrayBufferWriter<byte>(), RespReply.OfText(request.Name.ToLowerInvariant()));
+        var output = new ArrayBufferWriter<byte>();
+        var verb = RespReply.OfText(request.Name.ToLowerInvariant());
         foreach (var (name, count) in topics)
             RespWriter.Write(output, new RespReply.Push([verb, name, RespArguments.Integer(count)]), request.Session.Version);
         await _hub.WhenConfirmed();
@@ -101,7 +104,8 @@ internal sealed class PubSubCommands
 
     private async ValueTask<RespResult> Publish(RespRequest request, TopicKind kind)
     {
-        var (channel, payload) = (request.Arguments[0], request.Arguments[1]);
+        var channel = request.Arguments[0];
+        var payload = request.Arguments[1];
         if (PublishErrors.Of(channel.Length, payload.Length, _listener.Spaces.Gateway.MaxValueBytes) is { } refused)
             return Replies.Of(refused);
         var topic = new Topic(kind, channel);

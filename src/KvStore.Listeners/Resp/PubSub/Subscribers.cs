@@ -73,7 +73,8 @@ internal sealed class Subscribers(PubSubHub hub, long maxBytes, Func<Rights, Pub
 
     private int Deliver(Publication message, ReadOnlySpan<Topic> patterns, bool isAnnouncement)
     {
-        var (channel, delivered) = (message.Channel, 0);
+        var channel = message.Channel;
+        var delivered = 0;
         lock (_lock)
         {
             if (_channels.TryGetValue(channel, out var sessions))
@@ -136,7 +137,8 @@ internal sealed class Subscribers(PubSubHub hub, long maxBytes, Func<Rights, Pub
 
     private void RemoveAll(RespSession session)
     {
-        (var own, session.Subscriptions) = (session.Subscriptions!, null);
+        var own = session.Subscriptions!;
+        session.Subscriptions = null;
         lock (_lock)
         {
             foreach (var topic in Enum.GetValues<TopicKind>().SelectMany(kind => own[kind])) Remove(session, topic);

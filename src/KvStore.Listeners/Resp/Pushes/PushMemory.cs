@@ -32,7 +32,8 @@ internal sealed class PushMemory(RequestMemory memory)
     /// <summary>REQUIRES: the caller holds no queue's lock.</summary>
     public void Change(long by)
     {
-        var (held, charged) = (Interlocked.Add(ref _held, by), Volatile.Read(ref _charged));
+        var held = Interlocked.Add(ref _held, by);
+        var charged = Volatile.Read(ref _charged);
         if (by > 0 && held > Limit) Evict();
         if (Math.Abs(held - charged) < Step && (held > 0 || charged == 0)) return;
         lock (_lock)

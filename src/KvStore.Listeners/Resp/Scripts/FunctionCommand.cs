@@ -32,7 +32,8 @@ internal sealed class FunctionCommand(StoredFunctions stored, KeySpaces spaces)
 
     private async ValueTask<RespResult> Execute(RespRequest request)
     {
-        var (arguments, cancelled) = (request.Arguments, request.Cancelled);
+        var arguments = request.Arguments;
+        var cancelled = request.Cancelled;
         return (RespArguments.Keyword(arguments[0]), arguments.Count) switch
         {
             ("LOAD", 3) when RespArguments.Keyword(arguments[1]) != "REPLACE" =>
@@ -90,7 +91,8 @@ internal sealed class FunctionCommand(StoredFunctions stored, KeySpaces spaces)
 
     private static RespReply List(FunctionCatalogue catalogue, IReadOnlyList<ReadOnlyMemory<byte>> arguments)
     {
-        var (withCode, pattern) = (false, "*"u8.ToArray());
+        var withCode = false;
+        var pattern = "*"u8.ToArray();
         for (var i = 1; i < arguments.Count; i++)
         {
             var keyword = RespArguments.Keyword(arguments[i]);

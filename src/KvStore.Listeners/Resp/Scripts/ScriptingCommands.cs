@@ -51,7 +51,8 @@ internal sealed class ScriptingCommands(KeyAccess keys)
 
     public ScriptUsage Usage()
     {
-        var ((scripts, bytes), libraries) = (_scripts.Usage(), _reported.Libraries);
+        var (scripts, bytes) = _scripts.Usage();
+        var libraries = _reported.Libraries;
         return new ScriptUsage(
             scripts, bytes, libraries.Count, libraries.Sum(one => one.Functions.Count), libraries.Sum(one => one.Source.Length));
     }

@@ -64,7 +64,8 @@ internal static class ClusterCommand
 
     private static RespReply.Verbatim Nodes(SlotView view)
     {
-        var (ranges, text) = (view.Map.Ranges().ToLookup(range => range.Leader), new StringBuilder());
+        var ranges = view.Map.Ranges().ToLookup(range => range.Leader);
+        var text = new StringBuilder();
         foreach (var node in view.Nodes)
         {
             var flags = node == view.Self ? "myself,master" : "master";

@@ -44,7 +44,8 @@ internal sealed class SlotDirectory(
 
     private Snapshot? Look()
     {
-        var (current, now) = (ring(), time.GetTimestamp());
+        var current = ring();
+        var now = time.GetTimestamp();
         var nodes = current.Members.Select(member => SlotNode.Of(member.Id, addressOf(member.Id), isSlow(member.Id)))
             .OfType<SlotNode>().ToList();
         if (!nodes.Exists(node => node.Id == self)) return _last = null;

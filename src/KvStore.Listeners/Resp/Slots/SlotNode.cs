@@ -15,9 +15,11 @@ internal sealed record SlotNode(NodeId Id, string Host, int Port)
     public string Address => string.Create(CultureInfo.InvariantCulture, $"{Host}:{Port}");
 
     /// <summary>Null for a node that has announced no HOST:PORT.</summary>
-    public static SlotNode? Of(NodeId id, string? announced, bool isSlow) =>
-        announced?.LastIndexOf(':') is > 0 and var colon
-        && ushort.TryParse(announced.AsSpan(colon + 1), CultureInfo.InvariantCulture, out var port)
-            ? new SlotNode(id, announced[..colon].Trim('[', ']'), port) { IsSlow = isSlow }
-            : null;
+    public static SlotNode? Of(NodeId id, string? announced, bool isSlow)
+    {
+        if (announced is null) return null;
+        var colon = announced.LastIndexOf(':');
+        if (colon <= 0 || !ushort.TryParse(announced.AsSpan(colon + 1), CultureInfo.InvariantCulture, out var port)) return null;
+        return new SlotNode(id, announced[..colon].Trim('[', ']'), port) { IsSlow = isSlow };
+    }
 }

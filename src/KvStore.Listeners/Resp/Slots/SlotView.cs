@@ -18,8 +18,11 @@ internal sealed class SlotView
     public SlotView(Ring ring, BucketName bucket, IReadOnlyList<SlotNode> nodes, NodeId self)
     {
         _byId = nodes.ToDictionary(node => node.Id);
-        (Epoch, Nodes, Self) = (ring.Epoch, nodes, _byId[self]);
-        var (serving, slow) = (_byId.Keys.ToHashSet(), nodes.Where(node => node.IsSlow).Select(node => node.Id).ToList());
+        Epoch = ring.Epoch;
+        Nodes = nodes;
+        Self = _byId[self];
+        var serving = _byId.Keys.ToHashSet();
+        var slow = nodes.Where(node => node.IsSlow).Select(node => node.Id).ToList();
         Map = new SlotMap(ring, bucket, serving, slow);
         Share = Map.ShareOf(self);
     }

@@ -21,7 +21,9 @@ internal sealed class LoopConnection : DefaultConnectionContext, IConnectionSock
 
     public LoopConnection(Socket socket, EventLoop loop)
     {
-        (Socket, LocalEndPoint, RemoteEndPoint) = (socket, socket.LocalEndPoint, socket.RemoteEndPoint);
+        Socket = socket;
+        LocalEndPoint = socket.LocalEndPoint;
+        RemoteEndPoint = socket.RemoteEndPoint;
         _stream = new LoopStream(socket, loop, Stage.Port);
         Transport = new Pipes(new SocketInput(_stream), new SocketOutput(_stream));
         ConnectionClosed = _closed.Token;

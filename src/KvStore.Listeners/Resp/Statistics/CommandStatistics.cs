@@ -51,7 +51,8 @@ internal sealed class CommandStatistics(string name)
     /// <summary>The duration in microseconds that this fraction of the calls did not exceed.</summary>
     public long Percentile(double fraction)
     {
-        var (bucket, remaining) = (0, (long)Math.Ceiling(Calls * fraction));
+        var bucket = 0;
+        var remaining = (long)Math.Ceiling(Calls * fraction);
         while (bucket < _buckets.Length - 1 && (remaining -= _buckets[bucket]) > 0) bucket++;
         var shift = Math.Max(0, bucket / PerOctave - 1);
         return ((bucket - shift * PerOctave + 1L) << shift) - 1;

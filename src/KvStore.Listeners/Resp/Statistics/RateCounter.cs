@@ -30,7 +30,8 @@ internal sealed class RateCounter
         {
             if (second <= _second) return;
             var total = Total;
-            (_rate, _totalAtSecond) = (second == _second + 1 ? total - _totalAtSecond : 0, total);
+            _rate = second == _second + 1 ? total - _totalAtSecond : 0;
+            _totalAtSecond = total;
             Volatile.Write(ref _second, second);
         }
     }

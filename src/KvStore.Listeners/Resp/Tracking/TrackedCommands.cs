@@ -37,7 +37,8 @@ internal sealed class TrackedCommands(TrackingTable table, KeyAccess access)
     public RespCommandInfo Extend(RespCommandInfo command)
     {
         if (command.Name != "EXEC" && !Reads(command) && !Writes(command)) return command;
-        var (execute, tryStart) = (command.Execute, command.TryStart);
+        var execute = command.Execute;
+        var tryStart = command.TryStart;
         return command with
         {
             Execute = request => table.IsInUse ? Run(command, request) : execute(request),

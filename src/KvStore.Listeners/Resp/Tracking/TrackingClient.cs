@@ -48,7 +48,11 @@ internal sealed class TrackingClient(RespSession session, CancellationToken clos
 
     public void OnWrite(RequestId request)
     {
-        if (_newerWrites.Count == WritesPerGeneration) (_olderWrites, _newerWrites) = (_newerWrites, []);
+        if (_newerWrites.Count == WritesPerGeneration)
+        {
+            _olderWrites = _newerWrites;
+            _newerWrites = [];
+        }
         _newerWrites.Add(request);
     }
 

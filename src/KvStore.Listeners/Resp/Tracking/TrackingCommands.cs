@@ -51,7 +51,8 @@ internal sealed class TrackingCommands(TrackingTable table, KeySpaces spaces, Re
 
     public static RespReply Describe(RespSession session)
     {
-        var (client, options) = (session.Tracking, session.Tracking?.Options ?? new TrackingOptions());
+        var client = session.Tracking;
+        var options = session.Tracking?.Options ?? new TrackingOptions();
         (string Name, bool IsSet)[] flags =
         [
             (client is null ? "off" : "on", true), ("bcast", options.Broadcasts),

@@ -24,7 +24,8 @@ internal sealed record TrackingOptions
     /// <exception cref="RefusedException">They are invalid.</exception>
     public static TrackingOptions Parse(Arguments arguments, Func<long, bool> isConnected)
     {
-        var (options, prefixes) = (new TrackingOptions(), new List<ReadOnlyMemory<byte>>());
+        var options = new TrackingOptions();
+        var prefixes = new List<ReadOnlyMemory<byte>>();
         for (var i = 0; i < arguments.Count; i++)
         {
             switch (arguments.Option(i))

@@ -58,7 +58,9 @@ internal sealed class TrackingTable(KeyValueGateway gateway, RespConnections con
         {
             var prefixes = options.Prefixes.Select(InterestIn).ToList();
             if (_prefixes.Count + prefixes.Count(prefix => !_prefixes.Contains(prefix)) > MaxPrefixes) throw TooManyPrefixes();
-            (client.Options, client.IsRedirectBroken, _isInUse) = (options, false, true);
+            client.Options = options;
+            client.IsRedirectBroken = false;
+            _isInUse = true;
             if (_clients.Add(client) && _clients.Count == 1) Announcements.Register(this, Interest.Expiries, isAdded: true);
             foreach (var prefix in prefixes)
             {
@@ -86,7 +88,8 @@ internal sealed class TrackingTable(KeyValueGateway gateway, RespConnections con
         lock (_lock)
         {
             if (!_clients.Contains(client)) return Task.CompletedTask;
-            var (added, confirmations) = (new List<TrackedKey>(), new HashSet<Task>());
+            var added = new List<TrackedKey>();
+            var confirmations = new HashSet<Task>();
             foreach (var key in keys)
             {
                 if (_keys.TryGetValue(key, out var place)) confirmations.Add(place.Value.Confirmed);

@@ -22,7 +22,8 @@ internal sealed class PartitionEnforcer : IDisposable
 
     public PartitionEnforcer(KvNode node, PlayFolder folder)
     {
-        (_node, _folder) = (node, folder);
+        _node = node;
+        _folder = folder;
         _timer = ListenerRuntime.Machine.Time.CreateTimer(_ => Look());
         Look();
     }

@@ -27,7 +27,8 @@ internal sealed class AuditFile(IFileSystem files, string directory, string name
         if (length >= maxBytes)
         {
             files.Rename(_current, _previous);
-            (length, endsLine) = (0, true);
+            length = 0;
+            endsLine = true;
         }
         using var file = files.Exists(_current) ? files.OpenWrite(_current) : files.Create(_current);
         // A crash can leave a partial line, which must not spoil the next.

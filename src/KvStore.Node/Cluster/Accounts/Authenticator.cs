@@ -99,7 +99,8 @@ internal sealed class Authenticator(DefaultAccountMode mode, string clusterSecre
     {
         if (user.Length == 0) user = Account.DefaultName;
         if (await Admit(caller, isDefault: user == Account.DefaultName) is { } refused) return refused;
-        var (name, host) = (Catalogue.Find(user)?.Name ?? AuditEntry.UnknownAccount, caller.Host);
+        var name = Catalogue.Find(user)?.Name ?? AuditEntry.UnknownAccount;
+        var host = caller.Host;
         TimeSpan? turn;
         lock (_gate) turn = _throttle.TakeTurn(host, name, time.MonotonicClock);
         await Delay(turn ?? FailureDelay);
@@ -163,7 +164,8 @@ internal sealed class Authenticator(DefaultAccountMode mode, string clusterSecre
     {
         if (!caller.Port.AdmitsAnonymous || !AdmitsAnonymous) return false;
         if (caller.Certificate is null || mode == DefaultAccountMode.On) return true;
-        var (catalogue, name) = (Catalogue, CertificateId.NameOf(caller.Certificate));
+        var catalogue = Catalogue;
+        var name = CertificateId.NameOf(caller.Certificate);
         return catalogue.FindByCertificateName(name)?.IsEnabled ?? !catalogue.Limits.CertificateNames.Contains(name);
     }
 

@@ -22,7 +22,8 @@ internal sealed class ConfirmationActor : ReceiveActor, IWithTimers
 
     public ConfirmationActor(ClusterContext node, IActorRef ringOwner)
     {
-        (_node, _confirmation) = (node, new RingConfirmation(node.Self.Id));
+        _node = node;
+        _confirmation = new RingConfirmation(node.Self.Id);
         Receive<Tick>(_ =>
         {
             foreach (var peer in _confirmation.Missing(node.Ring.Value!))

@@ -38,7 +38,8 @@ internal sealed class ClockExchange(NodeClock clock, CurrentRing ring, Peers pee
         var before = time.State;
         clock.Cluster = time = time.Compare(ring.Value!.Contains, reachability.IsReachable, clock.Wall, clock.Monotonic);
         if (time.State == before) return;
-        var (distance, direction) = (Math.Abs(time.Offset), time.Offset > 0 ? "ahead of" : "behind");
+        var distance = Math.Abs(time.Offset);
+        var direction = time.Offset > 0 ? "ahead of" : "behind";
         if (time.State == ClockState.Corrected)
         {
             log.Warning(

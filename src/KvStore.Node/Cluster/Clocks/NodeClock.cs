@@ -45,7 +45,9 @@ internal sealed class NodeClock : IExtension
 
     public ClockReading Read()
     {
-        var (cluster, wall, elapsed) = (_cluster, Wall, Elapsed);
+        var cluster = _cluster;
+        var wall = Wall;
+        var elapsed = Elapsed;
         return new ClockReading(cluster, elapsed, cluster.Correct(wall, elapsed.Ticks / TimeSpan.TicksPerMillisecond));
     }
 }

@@ -22,7 +22,8 @@ internal sealed class PartitionClock(NodeClock clock, CurrentRing current, Peers
 
     public ReplicaTime At(in ClockReading reading)
     {
-        var (ring, now) = (current.Value!, reading.Elapsed.Ticks / TimeSpan.TicksPerMillisecond);
+        var ring = current.Value!;
+        var now = reading.Elapsed.Ticks / TimeSpan.TicksPerMillisecond;
         // Without a peer's reading the result also depends on the connections.
         if (_majority.Reached is null || !ReferenceEquals(reading.Cluster, _cluster) || !ReferenceEquals(ring, _ring))
             Compute(reading.Cluster, ring, now);
@@ -33,6 +34,8 @@ internal sealed class PartitionClock(NodeClock clock, CurrentRing current, Peers
     {
         _majority = cluster.MajorityOf(
             ring.PreferenceList(partition, ring.Replicas).Primaries, peers.Self, _willReport ??= peers.IsLinkUsable, now);
-        (_cluster, _ring, _computedAt) = (cluster, ring, now);
+        _cluster = cluster;
+        _ring = ring;
+        _computedAt = now;
     }
 }

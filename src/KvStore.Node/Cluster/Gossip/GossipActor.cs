@@ -41,9 +41,12 @@ internal sealed class GossipActor : ReceiveActor, IWithTimers
     public GossipActor(ClusterContext node, IActorRef ringOwner, IActorRef storage, HeartbeatCounter beats)
     {
         _positions = new PeerPositions(node, storage);
-        (_beats, _descriptions) = (beats, node.Descriptions);
-        (_peers, _reachability, _interval, _ringOwner) =
-            (node.Peers, node.Reachability, node.Settings.Timeouts.GossipInterval, ringOwner);
+        _beats = beats;
+        _descriptions = node.Descriptions;
+        _peers = node.Peers;
+        _reachability = node.Reachability;
+        _interval = node.Settings.Timeouts.GossipInterval;
+        _ringOwner = ringOwner;
         _clocks = new ClockExchange(node.Clock, node.Ring, node.Peers, _log);
         var ring = node.Ring.Value!;
         var heartbeat = new Heartbeat(

@@ -30,7 +30,9 @@ internal sealed class HealthActor : ReceiveActor, IWithTimers
 
     public HealthActor(ClusterContext node, Func<ReplicaLag, Pressure> onLag)
     {
-        (_node, _current, _onLag) = (node, node.Peers.Health, onLag);
+        _node = node;
+        _current = node.Peers.Health;
+        _onLag = onLag;
         _table = new HealthTable(node.Self.Id, node.Settings.Timeouts.SlowNode);
         _isHealthy = member => node.IsReachable(member) && !_current.IsSlow(member);
         Receive<Tick>(_ => OnTick());
@@ -96,7 +98,8 @@ internal sealed class HealthActor : ReceiveActor, IWithTimers
         }
         if (_table.Slow != _current.Slow) Publish();
         var transit = _node.Ring.Value is { } current ? Transit.Of(current, distances, _isHealthy) : default;
-        (_current.IsCutOff, _current.Transit) = (_table.IsCutOff, transit);
+        _current.IsCutOff = _table.IsCutOff;
+        _current.Transit = transit;
         var pressure = _onLag(_table.Lag with { Transit = transit });
         _table.IsLoaded = pressure.IsLoaded;
         if (pressure.HasQueue) _table.OnOverload(now);
@@ -117,7 +120,8 @@ internal sealed class HealthActor : ReceiveActor, IWithTimers
 
     private void Publish()
     {
-        var (before, after) = (_current.Slow, _table.Slow);
+        var before = _current.Slow;
+        var after = _table.Slow;
         _current.Slow = after;
         Context.System.EventStream.Publish(AvailabilityChanged.Instance);
         foreach (var node in before.Keys.Union(after.Keys).Order())

@@ -60,7 +60,8 @@ internal static class NodeSafety
     /// <summary>A new primary that is still being filled is not a copy yet, so it is not reported.</summary>
     public static CopyReport OwnCopies(ClusterContext node)
     {
-        var (ring, disk) = (node.Ring.Value!, node.Disk);
+        var ring = node.Ring.Value!;
+        var disk = node.Disk;
         var incomplete = CopyReport.SetOf(ring.Partitions.Where(one => disk.Incomplete[one.Value] && Serves(one)));
         var damaged = CopyReport.SetOf(ring.Partitions.Where(one => disk.Damage.Affects(one) && Serves(one)));
         var logs = disk.LogHealth.Problems.Where(log => Serves(log.Partition)).ToList();

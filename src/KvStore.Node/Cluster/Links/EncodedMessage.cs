@@ -20,7 +20,9 @@ internal sealed class EncodedMessage : ILocalMessage
     public EncodedMessage(IWireMessage message)
     {
         var bytes = WireCodec.EncodeTransient(message);
-        (Message, Budget, _length) = (message, LinkTraffic.BudgetOf(message), bytes.Length);
+        Message = message;
+        Budget = LinkTraffic.BudgetOf(message);
+        _length = bytes.Length;
         _bytes = IsPooled ? ArrayPool<byte>.Shared.Rent(_length) : GC.AllocateUninitializedArray<byte>(_length);
         bytes.CopyTo(_bytes);
     }

@@ -23,14 +23,16 @@ internal sealed class FrameDecoder(IActorRef link, PeerConnection connection, IW
         var message = new ConnectionMessage(connection, WireCodec.DecodeNumbered(frame), pooled);
         var arrival = Begin(message);
         var items = message.Items;
-        var (start, entries) = (0, 0);
+        var start = 0;
+        var entries = 0;
         for (var end = 1; end <= items.Length; end++)
         {
             entries += items[end - 1].Weight;
             if (entries < SliceEntries) continue;
             Interlocked.Increment(ref arrival.OpenSlices);
             work.Post(new Slice(this, arrival, items.AsMemory(start..end)));
-            (start, entries) = (end, 0);
+            start = end;
+            entries = 0;
         }
         Decode(arrival, items.AsSpan(start));
     }

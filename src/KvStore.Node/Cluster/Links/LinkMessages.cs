@@ -50,7 +50,8 @@ internal sealed class LinkMessages(
             return;
         }
         var body = encoded is null ? Bodies.Encode(message) : encoded.MoveTo(Bodies);
-        var (budget, entries) = (encoded?.Budget ?? LinkTraffic.BudgetOf(message), LinkTraffic.EntriesOf(message));
+        var budget = encoded?.Budget ?? LinkTraffic.BudgetOf(message);
+        var entries = LinkTraffic.EntriesOf(message);
         // IsNobody compares paths, which a reply address would have to build first.
         var expectsReply = LinkTraffic.ExpectsReply(message) && pending.Requester is not (Nobody or DeadLetterActorRef);
         var admission = expectsReply
@@ -218,7 +219,8 @@ internal sealed class LinkMessages(
     private void OnAnswered(in LinkItem item)
     {
         if (!link.OnAnswer(item.Correlation, item.Entries, out var pending)) return;
-        var (answer, summary) = (Decode(item), item.Decoded as EntrySummary);
+        var answer = Decode(item);
+        var summary = item.Decoded as EntrySummary;
         if (answer is BatchProtocol.EntryReplies some
             && (summary?.LastIndex ?? LinkReplies.LastIndexOf(some)) >= LinkTraffic.EntriesOf(pending.Message))
             answer = null;

@@ -36,7 +36,11 @@ internal sealed class LinkRouter
     public LinkRouter(
         PeerIdentity self, PeerAddress peer, IPeerNetwork network, LinkOptions options, IActorRef link, ILoggingAdapter log)
     {
-        (_self, _peer, _network, _link, _log) = (self, peer, network, link, log);
+        _self = self;
+        _peer = peer;
+        _network = network;
+        _link = link;
+        _log = log;
         _remote = new RemotingRoute(network.At(peer.Address, $"/user/kv/{PeerLinkActor.NameOf(self.Node)}"), link);
         _routes = new RouteSelector<ILinkRoute>(_remote);
         _check = new RemotingCheck(options.GreetingsToHangUp);

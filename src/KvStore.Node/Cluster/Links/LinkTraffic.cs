@@ -60,7 +60,8 @@ internal static class LinkTraffic
 
     public static (TimeSpan Shortest, TimeSpan Longest) BudgetsOf(BatchProtocol.StoreKeys stores)
     {
-        var (shortest, longest) = (TimeSpan.MaxValue, TimeSpan.Zero);
+        var shortest = TimeSpan.MaxValue;
+        var longest = TimeSpan.Zero;
         foreach (var store in stores.Entries)
         {
             if (store.Budget < shortest) shortest = store.Budget;

@@ -22,7 +22,12 @@ internal sealed class MessageBodies
     public ReadOnlyMemory<byte> Add(ReadOnlySpan<byte> bytes)
     {
         if (bytes.Length > MaxBuffered) return bytes.ToArray();
-        if (bytes.Length > _buffer.Length - _used) (_buffer, _used, _isShared) = (new byte[BufferBytes], 0, false);
+        if (bytes.Length > _buffer.Length - _used)
+        {
+            _buffer = new byte[BufferBytes];
+            _used = 0;
+            _isShared = false;
+        }
         var body = _buffer.AsMemory(_used, bytes.Length);
         bytes.CopyTo(body.Span);
         _used += bytes.Length;

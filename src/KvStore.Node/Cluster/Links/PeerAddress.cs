@@ -149,7 +149,11 @@ internal sealed class PeerAddress(NodeId node, Address address, CurrentHealth? h
     /// <summary>The send time of the link's oldest unanswered request, or null. Only the link's actor sets it.</summary>
     internal TimeSpan? OldestRequestAt
     {
-        get => Volatile.Read(ref _oldestRequestTicks) is >= 0 and var ticks ? TimeSpan.FromTicks(ticks) : null;
+        get
+        {
+            var ticks = Volatile.Read(ref _oldestRequestTicks);
+            return ticks >= 0 ? TimeSpan.FromTicks(ticks) : null;
+        }
         set => Volatile.Write(ref _oldestRequestTicks, value?.Ticks ?? -1);
     }
 

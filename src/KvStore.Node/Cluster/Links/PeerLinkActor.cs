@@ -49,11 +49,17 @@ internal sealed class PeerLinkActor : UntypedActor, IWithTimers
         PeerIdentity self, PeerAddress peer, LinkOptions options, LinkDispatcher dispatcher, LinkCounters counters,
         IPeerNetwork network, CurrentRing ring)
     {
-        (_self, _peer, _options, _dispatcher, _counters, _ring) = (self, peer, options, dispatcher, counters, ring);
+        _self = self;
+        _peer = peer;
+        _options = options;
+        _dispatcher = dispatcher;
+        _counters = counters;
+        _ring = ring;
         _link = new PeerLink<LinkRequest>(self, peer.Node, options, peer.NextRestart(), peer.Starts);
         _messages = new LinkMessages(self.Node, peer, _link, dispatcher, counters, Self, _log);
         _effects = _messages.Effects;
-        (_network, _router) = (network, NewRouter(network));
+        _network = network;
+        _router = NewRouter(network);
     }
 
     public ITimerScheduler Timers { get; set; } = null!;
@@ -83,7 +89,9 @@ internal sealed class PeerLinkActor : UntypedActor, IWithTimers
 
     protected override void PostStop()
     {
-        (_peer.IsOpen, _peer.IsAwaited, _peer.IsUnresponsive) = (false, false, false);
+        _peer.IsOpen = false;
+        _peer.IsAwaited = false;
+        _peer.IsUnresponsive = false;
         Context.System.EventStream.Unsubscribe(Self);
         Context.System.EventStream.Publish(new MessagesLost(_peer.Node));
         _router.Stop();
@@ -360,9 +368,12 @@ internal sealed class PeerLinkActor : UntypedActor, IWithTimers
             case LinkEffect<LinkRequest>.Opened opened:
                 _router.OnOpened(_arrivedOn, opened.Peer.Process);
                 _messages.IsPeerStopping = false;
-                (_peer.MaxClusterVersion, _peer.Process) = (opened.Peer.MaxClusterVersion, opened.Peer.Process);
+                _peer.MaxClusterVersion = opened.Peer.MaxClusterVersion;
+                _peer.Process = opened.Peer.Process;
                 _peer.OpenedAt = Now;
-                (_peer.IsOpen, _peer.IsAwaited, _peer.IsUnresponsive) = (true, false, false);
+                _peer.IsOpen = true;
+                _peer.IsAwaited = false;
+                _peer.IsUnresponsive = false;
                 if (!Version7.HasServedRing(opened.Peer.MaxClusterVersion))
                     _dispatcher.Ring?.Tell(new RingCommands.CheckRingOf(_peer.Node));
                 _dispatcher.Gossip?.Tell(new GossipActor.Connected(_peer.Node));
@@ -373,7 +384,8 @@ internal sealed class PeerLinkActor : UntypedActor, IWithTimers
                 break;
             case LinkEffect<LinkRequest>.Closed closed:
                 _router.OnClosed();
-                (_peer.IsOpen, _peer.IsAwaited) = (false, false);
+                _peer.IsOpen = false;
+                _peer.IsAwaited = false;
                 _dispatcher.PubSub?.Tell(PeersChanged.Instance);
                 Context.System.EventStream.Publish(new MessagesLost(_peer.Node));
                 _log.Info("Not connected to node {Node} at {Address}: {Reason}", _peer.Node, _peer.Address, closed.Reason);

@@ -120,7 +120,8 @@ internal sealed class Peers(string systemName, NodeId self)
     {
         if (address.Equals(peer.Address)) return null;
         if (NodeAt(peer.Address) == peer.Node) _ids.TryRemove(peer.Address, out _);
-        (peer.Address, _ids[address]) = (address, peer.Node);
+        peer.Address = address;
+        _ids[address] = peer.Node;
         return Link(peer.Node);
     }
 

@@ -39,7 +39,8 @@ internal sealed class ReplicaTable(CurrentRing ring)
     /// <param name="receivers">The result of <see cref="ShardsOf"/>, if it is known.</param>
     public bool Send(BatchProtocol.IReplicaBatch batch, IActorRef replyTo, MessageBatcher? outbox = null, ulong? receivers = null)
     {
-        var (replicas, shards) = (_replicas, _shards);
+        var replicas = _replicas;
+        var shards = _shards;
         if (replicas.Length == 0 || Volatile.Read(ref replicas[0]) is null) return false;
         for (var unsent = receivers ?? ShardsOf(batch, shards); unsent != 0; unsent &= unsent - 1)
         {
@@ -54,7 +55,8 @@ internal sealed class ReplicaTable(CurrentRing ring)
     /// <summary>Returns the shards that have entries in a batch, as bits.</summary>
     public static ulong ShardsOf(BatchProtocol.IReplicaBatch batch, int shards)
     {
-        var (found, all) = (0UL, ulong.MaxValue >> (64 - shards));
+        var found = 0UL;
+        var all = ulong.MaxValue >> (64 - shards);
         for (var i = 0; found != all && i < batch.Count; i++) found |= 1UL << (batch.PartitionOf(i).Value % shards);
         return found;
     }

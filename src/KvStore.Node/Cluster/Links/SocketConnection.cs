@@ -19,7 +19,9 @@ internal sealed class SocketConnection : PeerConnection
 
     public SocketConnection(DirectConnection connection, IActorRef link, ILoggingAdapter log, EventLoop? loop, int shards)
     {
-        (_connection, _link, _log) = (connection, link, log);
+        _connection = connection;
+        _link = link;
+        _log = log;
         if (shards > 1) _decoder = new FrameDecoder(link, this, (IWorkQueue?)loop ?? ThreadPoolQueue.Instance, shards);
     }
 

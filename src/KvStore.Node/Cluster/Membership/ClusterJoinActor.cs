@@ -33,7 +33,9 @@ internal sealed class ClusterJoinActor : ReceiveActor, IWithTimers
 
     public ClusterJoinActor(ClusterContext node, BootstrapVote vote)
     {
-        (_node, _vote, _cluster) = (node, vote, Cluster.Get(Context.System));
+        _node = node;
+        _vote = vote;
+        _cluster = Cluster.Get(Context.System);
         Receive<Tick>(_ => OnTick());
         Receive<CurrentRing.RingChanged>(_ => Join());
         Receive<NodeProtocol.BootstrapRequest>(OnAsked);

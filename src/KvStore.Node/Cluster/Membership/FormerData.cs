@@ -86,7 +86,8 @@ internal static class FormerData
     /// <exception cref="DataSetException">There are too many such folders.</exception>
     public static string SetAside(NodeSettings settings, IFileSystem files)
     {
-        var (directory, folder) = (DirectoryOf(settings), PathOf(settings, Folder));
+        var directory = DirectoryOf(settings);
+        var folder = PathOf(settings, Folder);
         using var locked = files.Lock(PathOf(settings, FileNames.Lock));
         var target = Enumerable.Range(1, Most).Select(number => $"{folder}/{number}")
             .FirstOrDefault(candidate => !files.Exists($"{candidate}/{Marker}"))

@@ -48,7 +48,8 @@ internal sealed class NodeRetirement(ClusterContext node, ILoggingAdapter log)
     /// <summary>Marks the data as <see cref="FormerData"/> if membership is automatic. Returns whether to restart now.</summary>
     public bool Retire(Ring ring)
     {
-        var (cluster, now) = (node.Settings.Cluster, node.Disk.ActorSystem.Scheduler.Now);
+        var cluster = node.Settings.Cluster;
+        var now = node.Disk.ActorSystem.Scheduler.Now;
         var isAutomatic = ring.Membership == MembershipMode.Unset ? cluster.IsMembershipAutomatic : ring.IsAutomatic;
         if (!isAutomatic || !cluster.GeneratesId) return false;
         var staysOut = _isLeaving && !node.IsScaledAway;

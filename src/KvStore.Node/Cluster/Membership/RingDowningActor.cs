@@ -20,7 +20,8 @@ internal sealed class RingDowningActor : ReceiveActor
 
     public RingDowningActor(Cluster cluster, FormerAddresses former)
     {
-        (_cluster, _former) = (cluster, former);
+        _cluster = cluster;
+        _former = former;
         Receive<CurrentRing.RingChanged>(changed =>
         {
             _former.OnRing(changed.Ring);

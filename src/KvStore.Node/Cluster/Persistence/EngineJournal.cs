@@ -65,7 +65,8 @@ internal sealed class EngineJournal : AsyncWriteJournal
             recoveryCallback(new Persistent(
                 record.Payload, sequenceNr, persistenceId, record.EventManifest, isDeleted: false, ActorRefs.NoSender,
                 record.WriterGuid, record.Timestamp));
-            (fromSequenceNr, max) = (sequenceNr + 1, max - 1);
+            fromSequenceNr = sequenceNr + 1;
+            max--;
         }
     }
 

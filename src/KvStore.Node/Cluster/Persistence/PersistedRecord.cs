@@ -50,11 +50,15 @@ internal sealed record PersistedRecord(long Timestamp, string WriterGuid, string
         try
         {
             using var reader = new BinaryReader(new MemoryStream(bytes), Encoding.UTF8);
-            if (reader.ReadByte() is not Version and var version)
+            var version = reader.ReadByte();
+            if (version is not Version)
                 throw new InvalidDataException(
                     $"A record of the journal has the version {version}, and this release reads {Version}.");
-            var (timestamp, writer, manifest) = (reader.ReadInt64(), reader.ReadString(), reader.ReadString());
-            var (serializer, payloadManifest) = (reader.ReadInt32(), reader.ReadString());
+            var timestamp = reader.ReadInt64();
+            var writer = reader.ReadString();
+            var manifest = reader.ReadString();
+            var serializer = reader.ReadInt32();
+            var payloadManifest = reader.ReadString();
             return (timestamp, writer, manifest, serializer, payloadManifest,
                 reader.ReadBytes(bytes.Length - (int)reader.BaseStream.Position));
         }

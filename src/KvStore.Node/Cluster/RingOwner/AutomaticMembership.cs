@@ -51,7 +51,8 @@ internal sealed class AutomaticMembership(
         _returns.OnTick(context.Reachability.Opinion.Unreachable, clock.MonotonicClock);
         if (ring.IsAutomatic != _wasAutomatic)
         {
-            (_wasAutomatic, _ticks) = (ring.IsAutomatic, 0);
+            _wasAutomatic = ring.IsAutomatic;
+            _ticks = 0;
             _applicants.Clear();
         }
         var coordinator = members.MoveCoordinatorOf(ring);

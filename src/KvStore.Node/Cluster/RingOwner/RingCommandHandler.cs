@@ -48,7 +48,8 @@ internal sealed class RingCommandHandler(
 
     public RingCommands.RingStatus Status()
     {
-        var (moving, waiting) = (0, 0);
+        var moving = 0;
+        var waiting = 0;
         foreach (var phase in rings.Current?.Phases ?? [])
         {
             if (phase == MovePhase.Waiting) waiting++;

@@ -56,7 +56,8 @@ internal sealed class RingOwnerActor : ReceivePersistentActor, IWithTimers
             Highest = context.Highest,
             Identity = context.Identity,
         };
-        var (members, moves) = (new MemberView(context, _rings), new MoveCoordinator(context.Moves));
+        var members = new MemberView(context, _rings);
+        var moves = new MoveCoordinator(context.Moves);
         _sender = new RingLogSender(Me, Self, Context.System.DeadLetters, context.Routes, NodeDisk.Get(Context.System));
         _publisher = new RingPublisher(Me, context.Ring, Context.System.EventStream);
         _discovery = new RingDiscovery(context, _rings, NextRandom, _log);
@@ -137,7 +138,11 @@ internal sealed class RingOwnerActor : ReceivePersistentActor, IWithTimers
 
     private void Replay(RingRecord record)
     {
-        if (record is RingRecord.Decided decided) (_recovered, _vote) = (decided.Ring, null);
+        if (record is RingRecord.Decided decided)
+        {
+            _recovered = decided.Ring;
+            _vote = null;
+        }
         else if (record is RingRecord.Abstains) _abstains = true;
         else _vote = (RingRecord.Voted)record;
     }

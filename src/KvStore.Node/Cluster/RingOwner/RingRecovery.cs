@@ -22,8 +22,13 @@ internal sealed class RingRecovery : IAsyncDisposable
     private readonly DataSet _data;
     private readonly IActorRef _journal;
 
-    private RingRecovery(ActorSystem system, DataSet data, IActorRef journal, Ring ring) =>
-        (_system, _data, _journal, Ring) = (system, data, journal, ring);
+    private RingRecovery(ActorSystem system, DataSet data, IActorRef journal, Ring ring)
+    {
+        _system = system;
+        _data = data;
+        _journal = journal;
+        Ring = ring;
+    }
 
     /// <summary>The node that the data belongs to.</summary>
     public NodeId Node => _data.Identity.Node;

@@ -19,7 +19,8 @@ internal sealed class RingRecoveryActor : ReceivePersistentActor
 
     public RingRecoveryActor()
     {
-        (JournalPluginId, SnapshotPluginId) = (EngineJournal.PluginId, EngineSnapshotStore.PluginId);
+        JournalPluginId = EngineJournal.PluginId;
+        SnapshotPluginId = EngineSnapshotStore.PluginId;
         Recover<SnapshotOffer>(offer => Replay((RingRecord)offer.Snapshot));
         Recover<RingRecord>(Replay);
         Command<GetRing>(_ => Sender.Tell(new Found(_ring)));

@@ -46,7 +46,8 @@ internal sealed class DecisionsActor : ReceiveActor, IWithTimers
 
     private void Begin()
     {
-        var (requests, ring) = (_context.Requests, _context.Requests.Ring);
+        var requests = _context.Requests;
+        var ring = _context.Requests.Ring;
         _review = DecisionReview.Begin(
             ring, node => node == requests.Self || requests.Reachability.IsUnsuspected(node), _waiting, _firstInAbsence);
         _waiting.Clear();

@@ -18,7 +18,8 @@ internal sealed class OldestReservationJob(IActorRef replyTo, LogContext context
 {
     protected override (object, long) Run(LsmStore store)
     {
-        var (ring, self) = (context.Requests.Ring, context.Requests.Self);
+        var ring = context.Requests.Ring;
+        var self = context.Requests.Self;
         var partitions = ring.PartitionsOf(self, ring.Replicas).ToList();
         var oldest = ring.Epoch == epoch && CanTell(partitions) ? ReservationSurvey.OldestIn(store, ring, partitions) : 0;
         return (new LogProtocol.OldestReservation(self, CanTell(partitions) ? oldest : 0) { Silence = silence }, 0);

@@ -34,7 +34,8 @@ internal sealed class ClientCalls(RequestContext context, ILogExtension? extensi
     /// <summary>Returns the call for a request, or null after it has refused the request.</summary>
     public LogCall? Begin(LogRequest run)
     {
-        var (request, now) = (run.Request, clock());
+        var request = run.Request;
+        var now = clock();
         _open++;
         if (FunctionOf(request, run.Envelope.Ticket, now, out var refusal) is not { } function
             || (refusal = WhyFull(request, function)) is not null)
@@ -50,8 +51,8 @@ internal sealed class ClientCalls(RequestContext context, ILogExtension? extensi
         identity = identity with { SentAt = request.ForwardedAtEpoch };
         return new LogCall(function, now + request.Budget)
         {
-            Identity = run.Relayed is { FirstVersion: > 0 and var version }
-                ? identity with { IsRepeat = false, ProposedVersion = version }
+            Identity = run.Relayed is { FirstVersion: > 0 } relayed
+                ? identity with { IsRepeat = false, ProposedVersion = relayed.FirstVersion }
                 : identity,
             Origin = run.Relayed is null ? CallOrigin.Client : CallOrigin.Member,
             Tag = new Caller(run, now),
@@ -81,7 +82,8 @@ internal sealed class ClientCalls(RequestContext context, ILogExtension? extensi
         var run = End(relay.Call).Run;
         var request = run.Request;
         var identity = relay.Call.Identity;
-        var (budget, isRepeat) = (Times.Longest(relay.Call.Deadline - clock(), TimeSpan.Zero), identity.MayHaveRun);
+        var budget = Times.Longest(relay.Call.Deadline - clock(), TimeSpan.Zero);
+        var isRepeat = identity.MayHaveRun;
         var replyTo = RelayReply.AddressFor(run.Envelope, attempt, mayHaveWritten: isRepeat && !relay.Call.Function.IsRead);
         context.Peers.Link(relay.To).Tell(
             new LogProtocol.RelayedRequest(

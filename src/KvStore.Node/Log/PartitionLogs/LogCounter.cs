@@ -53,7 +53,8 @@ internal sealed class LogCounter(LogContext context, PartitionId partition, IAct
 
     public void OnDue()
     {
-        (_isScheduled, _awaited) = (false, null);
+        _isScheduled = false;
+        _awaited = null;
         if (_tally.UncountedIn(context.Requests.Ring) is not { } bucket) return;
         _awaited = context.Disk.NextLife();
         var coordinator = context.Coordinator();

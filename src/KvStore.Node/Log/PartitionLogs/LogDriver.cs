@@ -217,7 +217,8 @@ internal sealed class LogDriver : IHostedPart
 
     private void ReportBacklog()
     {
-        var backlog = _log is { HeldBytes: >= LogBatch.LargeBytes and var held } ? held : 0;
+        var held = _log?.HeldBytes ?? 0;
+        var backlog = held >= LogBatch.LargeBytes ? held : 0;
         if (backlog != _backlog) _context.Requests.Memory.ChangeLogBacklog(backlog - _backlog);
         _backlog = backlog;
     }
@@ -229,7 +230,9 @@ internal sealed class LogDriver : IHostedPart
         _postponed = new PostponedCalls(_timers, call => _log!.OnCall(call, _view));
         _courier = new OutboxCourier(_context, _self, _shard.Messages);
         _images = new LogImages(_shard, _disk, _counter);
-        (_log, _isOpening, _sealRequest) = (null, true, null);
+        _log = null;
+        _isOpening = true;
+        _sealRequest = null;
         _disk.Begin();
     }
 
@@ -243,7 +246,8 @@ internal sealed class LogDriver : IHostedPart
                 failure, "The log of {Partition} cannot be read. This node does not vote on its strong data until it has "
                 + "recovered from the other primaries. See kv status", _partition);
         var replacement = _replacement;
-        (_isUnreadable, _replacement) = (failure is not null, null);
+        _isUnreadable = failure is not null;
+        _replacement = null;
         if (replacement is { State: null } && !_isUnreadable) _repairs.Perform(new LogEffect.DamageContained(), _disk);
         if (replacement is null && failure?.Problem == RowsProblem.Damaged)
         {

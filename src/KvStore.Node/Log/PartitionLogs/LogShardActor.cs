@@ -169,7 +169,8 @@ internal sealed class LogShardActor : UntypedActor, IWithTimers
     /// <summary>Every log must resume, also one of which this node has nothing on disk.</summary>
     private void OpenAfterRewind()
     {
-        var (ring, self) = (_shard.Context.Requests.Ring, _shard.Context.Requests.Self);
+        var ring = _shard.Context.Requests.Ring;
+        var self = _shard.Context.Requests.Self;
         if (ring.Rewinds.Count == 0) return;
         foreach (var partition in _partitions.Where(one => ring.PreferenceList(one, ring.Replicas).IsPrimary(self)))
             _host.Open(partition);

@@ -14,7 +14,9 @@ internal sealed class OutboxCourier(LogContext context, IActorRef self, MessageB
     public void Send(OutboxDelivery delivery)
     {
         var tag = context.Disk.NextLife();
-        var (replyTo, now, timeout) = (new TaggedRef(self, tag), context.Requests.Alarms.Now, default(Alarm));
+        var replyTo = new TaggedRef(self, tag);
+        var now = context.Requests.Alarms.Now;
+        var timeout = default(Alarm);
         context.Requests.Alarms.SetAt(ref timeout, now + 2 * context.Requests.Timeouts.Request, replyTo);
         _inFlight.Add(tag, (delivery, now, timeout));
         if (context.Coordinator() is { } coordinator)

@@ -29,7 +29,8 @@ internal sealed class StrongCount : ReceiveActor
 
     public StrongCount(RequestContext context, CountKeys request, IActorRef client)
     {
-        (_context, _client) = (context, client);
+        _context = context;
+        _client = client;
         _count = new CountStrongKeys(request.Bucket, request.WithRows);
         _open = [.. request.Among ?? context.Ring.Partitions];
         _unasked = new Queue<PartitionId>(_open.Order());
@@ -63,7 +64,9 @@ internal sealed class StrongCount : ReceiveActor
         if (PartitionRequests.ReplyIn(reply.Answer) is { } bytes && _open.Remove(new PartitionId((int)reply.Tag)))
         {
             var (totals, vacant, rows) = CountStrongKeys.ReadReply(bytes);
-            (_sum, _vacant, _rows) = (_sum.Plus(totals), _vacant.Intersect(vacant), _rows.Plus(rows));
+            _sum = _sum.Plus(totals);
+            _vacant = _vacant.Intersect(vacant);
+            _rows = _rows.Plus(rows);
             if (totals.Keys == 0) _empty.Add(new PartitionId((int)reply.Tag));
         }
         AskMore();

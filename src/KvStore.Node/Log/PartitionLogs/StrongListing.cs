@@ -43,7 +43,8 @@ internal sealed class StrongListing(RequestContext context, ClientProtocol.ListK
 
     private ListOutcome OutcomeOf(KeyPage page)
     {
-        var (next, count) = (_partition.Value + 1, context.Ring.PartitionCount);
+        var next = _partition.Value + 1;
+        var count = context.Ring.PartitionCount;
         return new ListOutcome(
             GetResult.Done, [.. page.Keys.Select(key => new ListedKey(key, IsAgreed: true))],
             page.Next ?? (next == count ? null : ScanPosition.Of(new PartitionId(next), count)));

@@ -23,11 +23,15 @@ internal sealed class TableScan(
     /// <summary>Returns null if the table or the index has been deleted meanwhile.</summary>
     public async Task<Page?> ReadPage()
     {
-        var (partitions, page, read, isEnrolled) = (Partitions(), Page.Empty, 0, true);
+        var partitions = Partitions();
+        var page = Page.Empty;
+        var read = 0;
+        var isEnrolled = true;
         while (read < partitions.Count && page.LastEvaluatedKey is null)
         {
             var window = partitions.GetRange(read, Math.Min(WindowAfter(page, read), partitions.Count - read));
-            var (asked, deadline) = (plan.Selection.After(page), sender.NewDeadline());
+            var asked = plan.Selection.After(page);
+            var deadline = sender.NewDeadline();
             var replies = await Task.WhenAll(window.Select(partition => Ask(partition, asked, deadline)));
             for (var i = 0; i < replies.Length && page.LastEvaluatedKey is null; i++, read++)
             {

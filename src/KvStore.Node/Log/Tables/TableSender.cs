@@ -60,7 +60,8 @@ internal sealed class TableSender(RequestContext context, RequestSender sender, 
         if (context.Ring.Buckets.Find(TableBucket.Name) is null && await ReplyWithoutBucket(call, deadline) is { } empty)
             return empty;
         var session = call is RecordedCall ? LazyInitializer.EnsureInitialized(ref _sessions[partition.Value]) : null;
-        var (key, encoded) = (PartitionKeys.Of(partition, PartitionCount), call.Encode());
+        var key = PartitionKeys.Of(partition, PartitionCount);
+        var encoded = call.Encode();
         var id = session is null ? AnyRequest : new RequestId(process + (ulong)partition.Value, session.Begin());
         try
         {

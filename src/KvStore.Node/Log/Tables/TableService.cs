@@ -35,7 +35,8 @@ internal sealed class TableService(ITableSender sender, bool waitsForIndexes) : 
 
     public async Task<TableCounts> CountItems(TableDefinition table)
     {
-        var (counts, entry) = (new TableCounts(), await _catalogue.Find(table.Name, isConsistent: false, sender.NewDeadline()));
+        var counts = new TableCounts();
+        var entry = await _catalogue.Find(table.Name, isConsistent: false, sender.NewDeadline());
         if (entry?.Table.Id != table.Id) return counts;
         var deadline = sender.Now + CountTimeout;
         foreach (var partitions in entry.Enrolled.All.Chunk(ConcurrentCounts))

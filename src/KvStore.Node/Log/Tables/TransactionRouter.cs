@@ -33,7 +33,8 @@ internal sealed class TransactionRouter(ITableSender sender, CatalogueClient cat
 
         List<(int Action, byte[] Position)> Locate(TableDefinition table, IEnumerable<int> actions)
         {
-            var (items, reasons) = (new List<(int Action, byte[] Position)>(), new TableError?[tables.Count]);
+            var items = new List<(int Action, byte[] Position)>();
+            var reasons = new TableError?[tables.Count];
             foreach (var action in actions)
             {
                 try

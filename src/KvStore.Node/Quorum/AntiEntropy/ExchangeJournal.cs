@@ -36,8 +36,10 @@ internal sealed class ExchangeJournal
     public void OnEnded(ReplicaExchanges.Ended ended)
     {
         var complete = ended.Outcome == ExchangeEnd.Complete;
-        (_done, _failed) = (_done + (complete ? 1 : 0), _failed + (complete ? 0 : 1));
-        (_sent, _received) = (_sent + ended.Sent, _received + ended.Received);
+        _done += complete ? 1 : 0;
+        _failed += complete ? 0 : 1;
+        _sent += ended.Sent;
+        _received += ended.Received;
         if (!ended.WasInitiator || !_last.ContainsKey(ended.Pair)) return;
         _last[ended.Pair] = !complete ? Last.Failed : ended.Sent + ended.Received == 0 ? Last.Equal : Last.Differing;
     }

@@ -392,7 +392,9 @@ internal sealed class ReplicaExchanges(IUpkeepRequests host, AntiEntropySettings
     /// <summary>Reads the states of keys, omitting absent ones. The result is null if any is unreadable.</summary>
     private void Read(IReadOnlyList<BucketKey> keys, Action<IReadOnlyList<KeyState>?> done)
     {
-        var (states, waiting, failed) = (new List<KeyState>(), keys.Count, false);
+        var states = new List<KeyState>();
+        var waiting = keys.Count;
+        var failed = false;
         foreach (var key in keys)
         {
             var call = host.Call(answer =>
@@ -410,7 +412,8 @@ internal sealed class ReplicaExchanges(IUpkeepRequests host, AntiEntropySettings
     private void Merge(ExchangeEffect.Merge merge, Action<IReadOnlyList<KeyState>?> done)
     {
         var states = merge.States;
-        var (held, waiting) = (new List<KeyState>(), states.Count);
+        var held = new List<KeyState>();
+        var waiting = states.Count;
         foreach (var state in states)
         {
             var call = host.Call(answer =>

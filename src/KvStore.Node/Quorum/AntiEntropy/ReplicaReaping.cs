@@ -41,7 +41,8 @@ internal sealed class ReplicaReaping(IUpkeepRequests host, AntiEntropySettings s
             start.ReplyTo.Tell(new Ended(host.Partition, 0, _pass.Waiting));
             return;
         }
-        (_pass, _replyTo) = (new ReapPass(host.Now.WallMilliseconds), start.ReplyTo);
+        _pass = new ReapPass(host.Now.WallMilliseconds);
+        _replyTo = start.ReplyTo;
         if (_isIndexComplete) ReadIndex(_pass, from: null);
         else Scan(_pass, from: null);
     }
@@ -195,7 +196,9 @@ internal sealed class ReplicaReaping(IUpkeepRequests host, AntiEntropySettings s
     private void End()
     {
         if (_pass is { } pass) _replyTo.Tell(new Ended(host.Partition, pass.Reaped, pass.Waiting));
-        (_pass, _round, _replyTo) = (null, null, ActorRefs.Nobody);
+        _pass = null;
+        _round = null;
+        _replyTo = ActorRefs.Nobody;
     }
 
     /// <summary>Reads the state of each item's key. Keys whose state the replica cannot determine are omitted.</summary>

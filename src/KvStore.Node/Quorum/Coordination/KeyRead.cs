@@ -121,7 +121,8 @@ internal sealed class KeyRead(
     /// <summary>Records which repeated commands have had no effect. Returns false if a further reply could show more.</summary>
     private bool TrySettleRepeats()
     {
-        var (witnesses, now) = (_witnesses!, Node.Alarms.Now);
+        var witnesses = _witnesses!;
+        var now = Node.Alarms.Now;
         var unknown = batch.Calls
             .Where(call => call.EarlierAttempts is not null && !call.Function.OnlyReads)
             .Where(call => !key.PeerReplies.Exists(reply => reply.Request == call.Request))

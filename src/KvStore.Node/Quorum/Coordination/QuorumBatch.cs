@@ -242,7 +242,8 @@ internal sealed class QuorumBatch : WriteDriver
         read.StartMore(Remaining);
         if (read.Outcome is not { } outcome) return;
         read.Stop();
-        (PreferenceList, _read) = (read.PreferenceList, null);
+        PreferenceList = read.PreferenceList;
+        _read = null;
         _hasReadSloppily = read.IsSloppy;
         if (outcome == CommandFailure.None) Write();
         else if (_memory is { Missing: > 0 }) RefuseForMemory(_memory);

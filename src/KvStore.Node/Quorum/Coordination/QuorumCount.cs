@@ -30,7 +30,9 @@ internal sealed class QuorumCount : ReceiveActor, IWithTimers
 
     public QuorumCount(RequestContext context, BucketDefinition bucket, CountKeys request, IActorRef client)
     {
-        (_context, _request, _client) = (context, request, client);
+        _context = context;
+        _request = request;
+        _client = client;
         var isAsked = request.RequiredMembers is { } members ? members.Contains : context.IsRoutable;
         _operation = new CountOperation(() => context.Ring, bucket.Quorum, request.IsEstimate, isAsked, request.Among)
         {

@@ -28,7 +28,10 @@ internal sealed class QuorumList : ReceiveActor, IWithTimers
     public QuorumList(
         RequestContext context, PreferenceList preferenceList, int partitionCount, BucketDefinition bucket, Listing listing)
     {
-        (_context, _preferenceList, _request, _client) = (context, preferenceList, listing.Request, listing.Client);
+        _context = context;
+        _preferenceList = preferenceList;
+        _request = listing.Request;
+        _client = listing.Client;
         _operation = new ListOperation(preferenceList, bucket, partitionCount, bucket.Quorum, context.IsRoutable)
         {
             StatesFrom = _request.Stored is null ? null : context.Self,

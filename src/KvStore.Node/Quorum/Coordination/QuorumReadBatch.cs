@@ -149,7 +149,8 @@ internal sealed class QuorumReadBatch(RequestContext context, RequestCapacity sl
     /// <summary>A read that has asked another site stays in the round for that round trip longer.</summary>
     private void HedgeOverdue()
     {
-        var (waited, next) = (context.Alarms.Now - _began, TimeSpan.MaxValue);
+        var waited = context.Alarms.Now - _began;
+        var next = TimeSpan.MaxValue;
         for (var number = 0; number < Count; number++)
         {
             if (At(number) is not { Alone: null, Get: { } get }) continue;

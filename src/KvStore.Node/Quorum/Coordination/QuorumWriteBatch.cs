@@ -75,7 +75,8 @@ internal sealed class QuorumWriteBatch(RequestContext context, RequestCapacity s
         else if (message == _alarm)
         {
             // The entries that are still counted hand over, and set their own timers.
-            (_alarm, _reviewAt) = (null, TimeSpan.MaxValue);
+            _alarm = null;
+            _reviewAt = TimeSpan.MaxValue;
             for (var i = 0; i < _entries.Count; i++) Deliver(i, message);
         }
         EndPass();
@@ -191,7 +192,9 @@ internal sealed class QuorumWriteBatch(RequestContext context, RequestCapacity s
         if (_donePuts > 0) context.Requests.OnWritten(RequestResult.Done, Now - _began, _donePuts);
         if (_doneCommands > 0) context.Requests.OnBatch(RequestResult.Done, Now - _began, _doneCommands);
         if (_endedPuts > 0) slots.Release(_endedPuts);
-        (_donePuts, _doneCommands, _endedPuts) = (0, 0, 0);
+        _donePuts = 0;
+        _doneCommands = 0;
+        _endedPuts = 0;
         _healthy.Clear();
         _lastHealthy = null;
         IsFinished = _ended == _entries.Count;

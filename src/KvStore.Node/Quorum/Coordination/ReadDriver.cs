@@ -161,7 +161,8 @@ internal abstract class ReadDriver(RequestContext context, PreferenceList prefer
             IsSlow = context.IsSlow,
             Distances = context.Peers.Distances,
         };
-        (Self, _operation) = (self, new GetOperation(PreferenceList, quorum, context.IsRoutable, options));
+        Self = self;
+        _operation = new GetOperation(PreferenceList, quorum, context.IsRoutable, options);
         _effects.Clear();
     }
 

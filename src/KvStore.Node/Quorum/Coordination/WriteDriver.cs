@@ -81,7 +81,11 @@ internal abstract class WriteDriver(PreferenceList preferenceList, Quorum quorum
     /// <inheritdoc cref="PutOperation.OnlyReads"/>
     protected virtual bool OnlyReads => false;
 
-    public void Join(QuorumWriteBatch owner, int index) => (Owner, Index) = (owner, index);
+    public void Join(QuorumWriteBatch owner, int index)
+    {
+        Owner = owner;
+        Index = index;
+    }
 
     public abstract void OnStart();
 
@@ -142,7 +146,9 @@ internal abstract class WriteDriver(PreferenceList preferenceList, Quorum quorum
     protected void ResetWrite()
     {
         _tracking?.Timers.Stop(Node.Alarms);
-        (_tracking, _minted, _isCounted) = (null, null, false);
+        _tracking = null;
+        _minted = null;
+        _isCounted = false;
     }
 
     /// <summary>Returns the term for a message to another replica. Fallbacks take no part in terms.</summary>
@@ -162,7 +168,8 @@ internal abstract class WriteDriver(PreferenceList preferenceList, Quorum quorum
         if (_minted is null)
         {
             if (message is not ReplicaMessages.ReplicaMinted minted || !Owner.IsHealthy(PreferenceList)) return false;
-            (_minted, _mintedAt) = (minted, Now);
+            _minted = minted;
+            _mintedAt = Now;
             if (PreferenceList.Primaries.Length > 1)
                 Owner.Messages.Replicate(this, StoreOf(ToSend(PreferenceList.Epoch), minted.Set, fallbackFor: null));
             return true;
@@ -221,7 +228,8 @@ internal abstract class WriteDriver(PreferenceList preferenceList, Quorum quorum
 
     private void Track(Tracking tracking, object message)
     {
-        var (operation, effects) = (tracking.Operation, tracking.Effects);
+        var operation = tracking.Operation;
+        var effects = tracking.Effects;
         switch (message)
         {
             case ReplicaMessages.ReplicaMinted m:

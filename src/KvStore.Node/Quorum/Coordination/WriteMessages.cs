@@ -99,10 +99,16 @@ internal sealed class WriteMessages(RequestContext context, IActorRef self, Mess
 
     private void SendHere<T>(int count, Func<T[], BatchProtocol.IReplicaBatch> combine) where T : class
     {
-        var (messages, sent, next) = (new T[count], new SentEntry[count], 0);
+        var messages = new T[count];
+        var sent = new SentEntry[count];
+        var next = 0;
         foreach (var (entry, message) in CollectionsMarshal.AsSpan(_pending))
         {
-            if (message is T own) (messages[next], sent[next++]) = (own, new SentEntry(entry.Index));
+            if (message is T own)
+            {
+                messages[next] = own;
+                sent[next++] = new SentEntry(entry.Index);
+            }
         }
         if (context.Table.Send(combine(messages), ReplyTo(sent), outbox)) return;
         // No shard runs, so the parent of the replicas routes each message.
@@ -114,13 +120,22 @@ internal sealed class WriteMessages(RequestContext context, IActorRef self, Mess
 
     private void SendTo(NodeId node)
     {
-        var (stores, sent, next) = (new ReplicaProtocol.StoreReplica[_pending.Count], new SentEntry[_pending.Count], 0);
+        var stores = new ReplicaProtocol.StoreReplica[_pending.Count];
+        var sent = new SentEntry[_pending.Count];
+        var next = 0;
         foreach (var (entry, message) in CollectionsMarshal.AsSpan(_pending))
         {
             if (message is ReplicaProtocol.StoreReplica store && entry.PreferenceList.IsPrimary(node))
-                (stores[next], sent[next++]) = (store, new SentEntry(entry.Index));
+            {
+                stores[next] = store;
+                sent[next++] = new SentEntry(entry.Index);
+            }
         }
-        if (next < stores.Length) (stores, sent) = (stores[..next], sent[..next]);
+        if (next < stores.Length)
+        {
+            stores = stores[..next];
+            sent = sent[..next];
+        }
         outbox.Tell(context.Peers.Link(node), new BatchProtocol.StoreKeys(stores), ReplyTo(sent));
     }
 

@@ -221,7 +221,8 @@ internal sealed class HintActor : ReceiveActor, IWithTimers
     /// <summary>Restores the hints oldest first, which is the order that the table relies on.</summary>
     private void OnLoaded(HintLoader.Loaded loaded)
     {
-        var (now, wall) = (Now, WallNow());
+        var now = Now;
+        var wall = WallNow();
         foreach (var (id, record) in loaded.Hints)
             _table.Recover(id, record.Bytes, record.Counts, now - TimeSpan.FromMilliseconds(Math.Max(0, wall - record.Since)));
         _isLoaded = true;

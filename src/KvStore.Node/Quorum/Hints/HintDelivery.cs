@@ -27,7 +27,8 @@ internal sealed class HintDelivery : ReceiveActor, IWithTimers
 
     public HintDelivery(HintContext context, NodeId target)
     {
-        (_context, _target) = (context, target);
+        _context = context;
+        _target = target;
         Receive<Deliver>(OnDeliver);
         Receive<Tagged>(OnAnswer);
         Receive<Tick>(_ => OnTick());

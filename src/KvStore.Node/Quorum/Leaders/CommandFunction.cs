@@ -67,8 +67,15 @@ internal sealed class CommandFunction(ReceivedCommand command, CommandContext in
         var names = Keys.AsSpan(0, found.Length);
         var now = _now ?? time.WallMilliseconds;
         var result = command.Run(names, values, inputs with { Now = now, Majority = time.Majority }, _evaluations + 1);
-        (MissingKeys, Effects, IsApplied) = (result.MissingKeys, result.Effects, result.Reply is Reply.List);
-        if (!MissingKeys.IsEmpty) (Keys, _now, _evaluations) = ([.. names, .. MissingKeys], now, _evaluations + 1);
+        MissingKeys = result.MissingKeys;
+        Effects = result.Effects;
+        IsApplied = result.Reply is Reply.List;
+        if (!MissingKeys.IsEmpty)
+        {
+            Keys = [.. names, .. MissingKeys];
+            _now = now;
+            _evaluations++;
+        }
         for (var i = 0; i < values.Length; i++)
         {
             if (values[i] is { } after) changes[i] = ContentOf(after);

@@ -338,7 +338,10 @@ internal sealed class PartitionLeader : IHostedPart
     private LeaderView View()
     {
         if (_context.Ring is var ring && ring != _ring)
-            (_ring, _preferenceList) = (ring, ring.PreferenceList(_partition, ring.Replicas));
+        {
+            _ring = ring;
+            _preferenceList = ring.PreferenceList(_partition, ring.Replicas);
+        }
         var reachabilityVersion = _context.Reachability.Opinion.Version << 32;
         foreach (var primary in _preferenceList.OldPrimaries) reachabilityVersion += (uint)_context.Peers.ChangesOf(primary);
         return new LeaderView(_preferenceList, reachabilityVersion, _isReachable, Now);

@@ -66,7 +66,8 @@ internal sealed class CellSources(IUpkeepRequests host, LsmStore store)
 
     private void Sweep()
     {
-        var (now, surplus) = (host.Now.Now, _snapshots.Count > MaxSnapshots ? _snapshots[0] : null);
+        var now = host.Now.Now;
+        var surplus = _snapshots.Count > MaxSnapshots ? _snapshots[0] : null;
         Release(kept => now - kept.LastUsedAt >= IdleTimeout || kept == surplus);
         if (_snapshots.Count > 0) host.StartTimer(this, IdleTimeout, Sweep);
     }

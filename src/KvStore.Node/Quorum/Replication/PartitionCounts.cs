@@ -66,7 +66,8 @@ internal sealed class PartitionCounts(
     /// <param name="records">The records that were written with the states; null if they are unreadable.</param>
     public void OnOpened(byte[]? saved, IEnumerable<(BucketName, CountRecord?)>? records)
     {
-        (_isOpen, _isSaved) = (true, saved is not null);
+        _isOpen = true;
+        _isSaved = saved is not null;
         var buckets = context.Ring.Buckets;
         foreach (var kept in MaintainedCountsCodec.Read(saved, buckets).Concat(_records.Load(records ?? [], buckets)))
             _counts[kept.Bucket.Name] = kept;
@@ -187,7 +188,8 @@ internal sealed class PartitionCounts(
 
     private void OnAsked(CountMessage.Asked asked)
     {
-        var (request, buckets) = (asked.Request, context.Ring.Buckets);
+        var request = asked.Request;
+        var buckets = context.Ring.Buckets;
         var kept = _counts.GetValueOrDefault(request.Bucket) is { } found && found.IsOf(buckets) ? found : null;
         if (!buckets.Admits(request.Bucket, request.Epoch)) Refuse(asked, Refusal.StaleEpoch);
         else if (kept is { IsComplete: true } && kept.At(Now, request.IsEstimate) is { } tally) Answer(asked, tally);

@@ -111,7 +111,9 @@ internal sealed class ReplicaDisk(ReplicaContext context, PartitionId partition,
     /// </summary>
     public bool TryLoad(BucketKey name, out LoadResult result)
     {
-        (var missedCache, _lastReadMissedCache, result) = (_lastReadMissedCache, false, default);
+        var missedCache = _lastReadMissedCache;
+        _lastReadMissedCache = false;
+        result = default;
         if (!missedCache && TryLoadCached(name, out result)) return true;
         Send(new StorageProtocol.Load(Owner, WriterId, partition, name, DataKeys.State(partition, name)));
         return false;

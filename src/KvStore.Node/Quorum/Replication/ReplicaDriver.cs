@@ -254,7 +254,8 @@ internal sealed class ReplicaDriver(
         if (calls.ReadOf(read.Call) is not { } request) return reply;
         if (request.OmitsValues) return reply with { Answer = read.Answer with { Set = read.Answer.Set.WithoutValues() } };
         if (!request.RepeatedWrite.IsNone) return ReplyToSearch(request.RepeatedWrite, reply);
-        var (cache, now) = (Replica.CachedReplies, Now.Now);
+        var cache = Replica.CachedReplies;
+        var now = Now.Now;
         var answers = cache.FindAll(request.Repeats);
         var conflictAge = answers.IsEmpty ? null : cache.RecentConflicts.AgeOf(request.Key, now);
         return reply with

@@ -30,14 +30,23 @@ internal sealed class ReplicaLifecycle(IActorRef self, Backlog queued)
 
     public bool HasRoom => queued.Count < MaxQueued;
 
-    public void BeginOpening() => (IsOpening, _ringAfterDeletion, _unsentDeletion) = (true, null, null);
+    public void BeginOpening()
+    {
+        IsOpening = true;
+        _ringAfterDeletion = null;
+        _unsentDeletion = null;
+    }
 
     public void EndOpening() => IsOpening = false;
 
     public void BeginClosing() => IsClosing = true;
 
     /// <summary>Closes the replica to new requests until the keys of the buckets that a ring has dropped are deleted.</summary>
-    public void BeginDeletion(Ring ring, GoneBuckets gone) => (_ringAfterDeletion, _unsentDeletion) = (ring, gone);
+    public void BeginDeletion(Ring ring, GoneBuckets gone)
+    {
+        _ringAfterDeletion = ring;
+        _unsentDeletion = gone;
+    }
 
     /// <summary>Returns the buckets to delete, once for each deletion; otherwise null.</summary>
     public GoneBuckets? TakeDeletion()

@@ -42,7 +42,11 @@ internal sealed class ReplicaPass(NodeId self, StorageOutbox storage, NodeClock 
     {
         get
         {
-            if (!_hasTime) (_time, _hasTime) = (clock.Read(), !mayBlock);
+            if (!_hasTime)
+            {
+                _time = clock.Read();
+                _hasTime = !mayBlock;
+            }
             return ref _time;
         }
     }
@@ -105,7 +109,8 @@ internal sealed class ReplicaPass(NodeId self, StorageOutbox storage, NodeClock 
             var batch = _batches[i];
             Send(batch.To!, new EntryReplies(self, [.. batch.Replies]));
             batch.Replies.Clear();
-            (batch.To, batch.Bytes) = (null, 0);
+            batch.To = null;
+            batch.Bytes = 0;
         }
         _usedBatches = 0;
         _outbox.Flush();

@@ -38,7 +38,11 @@ internal sealed class ReplicaRepair(
 
     public bool IsLost(CommandBatch batch) => _lost is not null && batch.Keys.Any(key => IsLost(key.Name));
 
-    public void OnOpening() => (_suspension, _lost) = (Damage.SuspensionOf(partition), null);
+    public void OnOpening()
+    {
+        _suspension = Damage.SuspensionOf(partition);
+        _lost = null;
+    }
 
     /// <summary>Returns true if the replica must end its calls and reopen, which leads to the reply.</summary>
     public bool OnSuspend(IActorRef healer)
@@ -70,7 +74,8 @@ internal sealed class ReplicaRepair(
             disk.Send(new Cleanup(disk.Owner, partition, context.Disk.Data, opened, IsOnlyPrimary));
             return null;
         }
-        (IsHeld, _lost) = (false, opened.Lost);
+        IsHeld = false;
+        _lost = opened.Lost;
         Damage.SetLoss(partition, _lost is null ? ReplicaLoss.None : ReplicaLoss.Records);
         // Memory may be ahead of what a failed write has left on disk.
         return opened.Meta ?? (opened.IsMetaUnreadable ? remembered?.AfterLoss(IsOnlyPrimary) : null) ?? initial;

@@ -157,7 +157,8 @@ internal sealed class ReplicaRequests(ReplicaContext context, ReplicaComponents 
     {
         var isAdmitted = gate.Admit(m, from);
         if (!isAdmitted) return;
-        if (Replica.RefusesListing(Renewed(m.Epoch)) is var refusal and not Refusal.None) gate.Refuse(from, refusal);
+        var refusal = Replica.RefusesListing(Renewed(m.Epoch));
+        if (refusal != Refusal.None) gate.Refuse(from, refusal);
         else if (context.Ring.Buckets.Find(m.Bucket) is not { } bucket) gate.Refuse(from, Refusal.StaleEpoch);
         else if (bucket.IsStrong) gate.Refuse(from, Refusal.NotReady);
         else if (m.Stored is not null)
@@ -178,7 +179,8 @@ internal sealed class ReplicaRequests(ReplicaContext context, ReplicaComponents 
     {
         var isAdmitted = gate.Admit(m, from);
         if (!isAdmitted) return;
-        if (Replica.RefusesListing(Renewed(m.Epoch)) is var refusal and not Refusal.None) gate.Refuse(from, refusal);
+        var refusal = Replica.RefusesListing(Renewed(m.Epoch));
+        if (refusal != Refusal.None) gate.Refuse(from, refusal);
         else if (context.Ring.Buckets.Find(m.Bucket) is { IsStrong: true }) gate.Refuse(from, Refusal.NotReady);
         // A node that does not know of the pause can still acknowledge a write that this replica is storing.
         else if (!session.Applied.Paused.IsEmpty && Replica.ConfirmedFence < Replica.Fence) RepeatAfterFence(m, from.ReplyTo);

@@ -53,7 +53,10 @@ internal sealed class TransactionsActor : ReceiveActor
 
     public TransactionsActor(RequestContext context, Func<IActorRef> coordinator, ulong start, int limit, int number)
     {
-        (_context, _coordinator, _limit, _number) = (context, coordinator, limit, number);
+        _context = context;
+        _coordinator = coordinator;
+        _limit = limit;
+        _number = number;
         _start = start;
         _session = CoordinatorMark.Apply(SessionOf(context.Self, start, number, Now), context.Self, start);
         _steps = new StepSender(RequestSender.OfNode(Context.System, coordinator), Self, _session);
@@ -135,8 +138,10 @@ internal sealed class TransactionsActor : ReceiveActor
 
     private void Begin(Run run, TransactionCall call, IActorRef client, TimeSpan deadline)
     {
-        var (ring, id) = (_context.Ring, new RequestId(_session, ++_lastTransaction));
-        var (first, last) = (run.Key.Bucket, call.Parts.IsEmpty ? run.Key.Bucket : call.Parts[^1].Key.Bucket);
+        var ring = _context.Ring;
+        var id = new RequestId(_session, ++_lastTransaction);
+        var first = run.Key.Bucket;
+        var last = call.Parts.IsEmpty ? run.Key.Bucket : call.Parts[^1].Key.Bucket;
         if (first > last) (first, last) = (last, first);
         if (ring.Buckets.Find(first) is not { } bucket || ring.Buckets.Find(last) is not { } second)
         {
@@ -237,7 +242,8 @@ internal sealed class TransactionsActor : ReceiveActor
     /// </summary>
     private void Drive(IStepSequence sequence, Action<bool> progressed, Run? run = null)
     {
-        var (first, inFlight) = (new List<StepRequest>(), 0);
+        var first = new List<StepRequest>();
+        var inFlight = 0;
         sequence.Start(Now, first);
         if (first.Count == 0) progressed(true);
         else _open++;

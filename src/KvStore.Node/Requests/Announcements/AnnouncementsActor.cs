@@ -36,7 +36,10 @@ internal sealed class AnnouncementsActor : UntypedActor, IWithTimers
         ClusterContext node, NodeAnnouncements announcements, Subscriptions subscriptions, ClientWatches watches,
         IActorRef storage, Func<IActorRef?> coordinator)
     {
-        (_node, _announcements, _subscriptions, _watches) = (node, announcements, subscriptions, watches);
+        _node = node;
+        _announcements = announcements;
+        _subscriptions = subscriptions;
+        _watches = watches;
         _ring = node.Ring.Value!;
         announcements.Filter.Clear();
         _announcer = new Announcer(node.Self.Id, announcements.Filter);
@@ -134,7 +137,8 @@ internal sealed class AnnouncementsActor : UntypedActor, IWithTimers
     private void OnRing(Ring ring)
     {
         var before = _ring.Buckets;
-        (_ring, _view) = (ring, ViewOf(ring));
+        _ring = ring;
+        _view = ViewOf(ring);
         _subscriptions.OnView(_view, _effects);
         _fieldExpiries.OnRing();
         var flushed = before.Definitions.Concat(before.Implicit)

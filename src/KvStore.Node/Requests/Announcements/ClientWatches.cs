@@ -39,7 +39,8 @@ internal sealed class ClientWatches(ClusterContext node, Subscriptions subscript
         else
         {
             var watch = _watches.GetValueOrDefault(request.Id) ?? Begin(request);
-            (watch.Open, watch.Ticks) = ((request.Request, client), 0);
+            watch.Open = (request.Request, client);
+            watch.Ticks = 0;
             if (!watch.Buffer.IsEmpty) _due.Add(watch);
         }
     }

@@ -49,7 +49,8 @@ internal sealed class ExpiryScan(IActorRef replyTo, Ring ring, NodeId self, long
 
     private void ReadStates(LsmStore store, PartitionId partition)
     {
-        var (first, last) = (DueKey.SecondOf(after + 1), DueKey.SecondOf(until));
+        var first = DueKey.SecondOf(after + 1);
+        var last = DueKey.SecondOf(until);
         using var index = store.NewIterator(new IterateOptions { Prefix = DataKeys.DueIndex(partition) });
         index.SeekToFirst();
         while (index.Valid && !IsFull)

@@ -54,7 +54,8 @@ internal sealed class ExpiryWatch(
         switch (message)
         {
             case ExpiryScan.Result scan when IsActive:
-                (_scannedUntil, _scanAt) = (scan.Until, scan.Until - ExpirySchedule.Horizon + ScanEvery);
+                _scannedUntil = scan.Until;
+                _scanAt = scan.Until - ExpirySchedule.Horizon + ScanEvery;
                 if (!scan.Keys.TrueForAll(state => _schedule.OnScanned(state)) || !scan.IsComplete) OnOverflow();
                 break;
             case Wake: _wakeAt = long.MaxValue; break;
@@ -68,7 +69,8 @@ internal sealed class ExpiryWatch(
         if (!IsActive)
         {
             if (_scanAt != 0) _schedule.Clear();
-            (_scanAt, _scannedUntil) = (0, 0);
+            _scanAt = 0;
+            _scannedUntil = 0;
             return;
         }
         var now = Now;
@@ -110,7 +112,8 @@ internal sealed class ExpiryWatch(
 
     private void OnChecked(Check check, Reply? reply)
     {
-        var (state, expiresAt) = (check.State, (reply as Reply.Integer)?.Value);
+        var state = check.State;
+        var expiresAt = (reply as Reply.Integer)?.Value;
         if (expiresAt == -2)
         {
             announcer.Announce(

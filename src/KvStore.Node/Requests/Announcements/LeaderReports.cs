@@ -41,8 +41,10 @@ internal static class LeaderReports
                 announcements.Events.OnWritten(written.Name, isDelete: false, expires: written.Content.ExpiresAt != 0);
         }
         if (!announcements.IsInUse) return;
-        var (authors, isFinal) = (AuthorsOf(batch), ReachesAllReads(outcome, batch.Bucket, preferenceList));
-        for (var (index, next) = (0, 0); index < batch.Keys.Length && next < batch.States.Length; index++)
+        var authors = AuthorsOf(batch);
+        var isFinal = ReachesAllReads(outcome, batch.Bucket, preferenceList);
+        var next = 0;
+        for (var index = 0; index < batch.Keys.Length && next < batch.States.Length; index++)
         {
             // The states are in the order of the keys.
             if (batch.Keys[index] is var key && key.Name != batch.States[next].Key) continue;
@@ -65,7 +67,7 @@ internal static class LeaderReports
                     request.Key with { Key = Key.Create(key.Key) }, key.After.Exists, key.After.Version, request.Request);
             }
         }
-        else if (request is ClientProtocol.StrongKeyRequest { Command: not StrongOperation.Get and var command }
+        else if (request is ClientProtocol.StrongKeyRequest { Command: var command } && command is not StrongOperation.Get
             && result.Answer is StrongCommand.Decided(StrongOutcome.Done done))
         {
             announcements.Events.OnWritten(request.Key, isDelete: command.NewData is null, expires: command.ExpiresAt != 0);

@@ -91,7 +91,8 @@ internal sealed class ReceivedCommand(ParsedCommand command, Invocation invocati
         BucketKey routedBy, ReadOnlyMemory<byte> encoded, TimeSpan deadline, int maxKeys,
         [NotNullWhen(true)] out ReceivedCommand? received, [NotNullWhen(false)] out string? error)
     {
-        (received, error) = (null, null);
+        received = null;
+        error = null;
         if (!InvocationCodec.TryRead(encoded, out var invocation)) error = "The command is damaged. Nothing was done.";
         else if (!CommandTable.TryParse(invocation, out var command, out var parseError)) error = parseError.Text;
         else if (KeysOf(command, invocation, routedBy, maxKeys) is { } keys)
@@ -209,7 +210,8 @@ internal sealed class ReceivedCommand(ParsedCommand command, Invocation invocati
             values.Clear();
             return Encoded(ResultOf(FullError(full)));
         }
-        var (size, written) = (CommandMemory.SizeOf(result.Reply), 0L);
+        var size = CommandMemory.SizeOf(result.Reply);
+        var written = 0L;
         foreach (ref var value in values) written += value is { } after ? after.Members?.TouchedBytes ?? after.Bytes.Length : 0;
         if (_gate is null || (_memory is null && size + written <= RequestMemory.MinRequestBytes)
             || MemoryAt(at).TryKeep(size, written, keys[0]))

@@ -46,8 +46,8 @@ internal readonly record struct ReplyShortage(int Bytes, ReadOnlyMemory<byte> Pa
             return read is ClientProtocol.RunCommand { ReplyLimit: 0 } && reply is ClientProtocol.CommandDone done
                 && !memory.AllowsUnreserved(done.Answer.Length) ? new ClientProtocol.Busy(read.Request) : reply;
         }
-        if (read is ClientProtocol.ILimitedRequest { ReplyLimit: > 0 and var limit })
-            return bytes <= limit ? reply : new ReplyShortage(bytes).ReplyTo(read.Request);
+        if (read is ClientProtocol.ILimitedRequest { ReplyLimit: > 0 } limited)
+            return bytes <= limited.ReplyLimit ? reply : new ReplyShortage(bytes).ReplyTo(read.Request);
         return memory.AllowsUnreserved(bytes) ? reply : new ClientProtocol.Busy(read.Request);
     }
 

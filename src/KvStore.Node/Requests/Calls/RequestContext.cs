@@ -51,8 +51,12 @@ internal sealed record RequestContext(
     public required Alarms Alarms
     {
         get;
-        init => (field, IsOverdue) = (value, node =>
-            value.Now - Peers.Find(node)?.OldestRequestAt > Timeouts.Replica + Peers.Distances.AllowanceFor(node));
+        init
+        {
+            field = value;
+            IsOverdue = node =>
+                value.Now - Peers.Find(node)?.OldestRequestAt > Timeouts.Replica + Peers.Distances.AllowanceFor(node);
+        }
     }
 
     /// <summary>Sends an actor a message after the work that is already queued, which ends the actor's batch.</summary>

@@ -70,7 +70,8 @@ internal sealed class ApplicationClient(DirectConnection connection, ClientLogin
         if (login is null || login == _login) return;
         connection.OnLoggedIn();
         _revocation.Dispose();
-        (_login, _revocation) = (login, login.Revoked.Register(connection.Cut));
+        _login = login;
+        _revocation = login.Revoked.Register(connection.Cut);
     }
 
     private sealed class Channel(Action<object> send) : IClientChannel

@@ -25,7 +25,8 @@ internal sealed class PubSubActor : ReceiveActor, IWithTimers
 
     public PubSubActor(ClusterContext node, PubSubHub hub)
     {
-        (_node, _hub) = (node, hub);
+        _node = node;
+        _hub = hub;
         Receive<Flush>(_ => Send());
         Receive<PubSubProtocol.PubSubEnvelope>(OnBatch);
         Receive<PubSubProtocol.PubSubAck>(ack =>
@@ -70,7 +71,8 @@ internal sealed class PubSubActor : ReceiveActor, IWithTimers
     private void OnBatch(PubSubProtocol.PubSubEnvelope envelope)
     {
         var (from, batch) = envelope;
-        if (_hub.OnBatch(from, batch) is > 0 and var applied)
+        var applied = _hub.OnBatch(from, batch);
+        if (applied > 0)
             _node.Peers.Link(from).Tell(new PubSubProtocol.PubSubAck(_node.Self.Id, batch.From, batch.To, applied));
         Send();
     }

@@ -127,7 +127,11 @@ internal sealed class PubSubHub(ulong process = 0, PatternMatcher? matcher = nul
     /// <summary>Sets the actor that is asked to flush; null when it has stopped.</summary>
     internal void Attach(IActorRef? actor)
     {
-        lock (_lock) (_actor, _isFlushRequested) = (actor, false);
+        lock (_lock)
+        {
+            _actor = actor;
+            _isFlushRequested = false;
+        }
     }
 
     internal void OnPeers(IReadOnlyList<PubSubPeer> peers)

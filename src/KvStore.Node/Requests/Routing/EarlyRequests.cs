@@ -34,7 +34,8 @@ internal sealed class EarlyRequests(RequestContext context, IActorRef coordinato
     {
         context.Alarms.Cancel(_alarm);
         var held = _held;
-        (_held, _alarm) = ([], null);
+        _held = [];
+        _alarm = null;
         return held;
     }
 }

@@ -65,7 +65,8 @@ internal sealed class RequestRouter(
 
     public void OnAttemptFailed(RoutedClientCall.AttemptFailed failed)
     {
-        var (partition, view) = (failed.Call.Partition, ViewOf(failed.Call.Partition));
+        var partition = failed.Call.Partition;
+        var view = ViewOf(failed.Call.Partition);
         failed.Call.LastReply = failed.Reply;
         var isInMove = _ring.PhaseOf(partition) != MovePhase.None;
         // A call from before a restart of the coordinator has no route.

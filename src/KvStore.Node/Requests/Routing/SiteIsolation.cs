@@ -13,7 +13,8 @@ internal static class SiteIsolation
     /// <summary>Returns a sentence that says that the other sites are silent or unreachable, or null if one is not.</summary>
     public static string? Describe(RequestContext context)
     {
-        var (ring, silent) = (context.Ring, context.Peers.Health.Silent);
+        var ring = context.Ring;
+        var silent = context.Peers.Health.Silent;
         if (ring.SiteOf(context.Self) is not { Length: > 0 } site) return null;
         foreach (var member in ring.Members)
         {

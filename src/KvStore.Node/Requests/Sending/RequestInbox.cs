@@ -29,7 +29,8 @@ internal sealed class RequestInbox(IWorkQueue queue, Action pass) : IThreadPoolW
         {
             var earlier = request.Next;
             request.Next = oldest;
-            (oldest, request) = (request, earlier);
+            oldest = request;
+            request = earlier;
         }
         return oldest;
     }

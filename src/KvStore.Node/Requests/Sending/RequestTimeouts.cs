@@ -21,7 +21,8 @@ internal sealed class RequestTimeouts(TimeProvider time, Lock gate)
     public void Remove(PendingRequest request)
     {
         var last = _pending[^1];
-        (_pending[request.Slot], last.Slot) = (last, request.Slot);
+        _pending[request.Slot] = last;
+        last.Slot = request.Slot;
         _pending.RemoveAt(_pending.Count - 1);
     }
 

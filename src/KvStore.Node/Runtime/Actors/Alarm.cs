@@ -9,7 +9,11 @@ namespace KvStore.Node.Actors;
 /// </summary>
 internal sealed class Alarm : ILocalMessage
 {
-    internal Alarm(IActorRef recipient, TimeSpan due) => (Recipient, Due) = (recipient, due);
+    internal Alarm(IActorRef recipient, TimeSpan due)
+    {
+        Recipient = recipient;
+        Due = due;
+    }
 
     internal IActorRef Recipient { get; }
 

@@ -64,7 +64,9 @@ internal sealed class Alarms(IScheduler scheduler)
     {
         ref var first = ref FirstOf(NumberOf(alarm.Due));
         if (first is not null) first.Previous = alarm;
-        (alarm.Next, alarm.IsSet, first) = (first, true, alarm);
+        alarm.Next = first;
+        alarm.IsSet = true;
+        first = alarm;
         _count++;
     }
 
@@ -73,7 +75,9 @@ internal sealed class Alarms(IScheduler scheduler)
         if (alarm.Previous is { } previous) previous.Next = alarm.Next;
         else FirstOf(NumberOf(alarm.Due)) = alarm.Next;
         if (alarm.Next is { } next) next.Previous = alarm.Previous;
-        (alarm.Next, alarm.Previous, alarm.IsSet) = (null, null, false);
+        alarm.Next = null;
+        alarm.Previous = null;
+        alarm.IsSet = false;
         _count--;
     }
 
@@ -118,7 +122,8 @@ internal sealed class Alarms(IScheduler scheduler)
                 if (alarm.Due <= now)
                 {
                     Unlink(alarm);
-                    (alarm.Next, taken) = (taken, alarm);
+                    alarm.Next = taken;
+                    taken = alarm;
                 }
                 alarm = next;
             }

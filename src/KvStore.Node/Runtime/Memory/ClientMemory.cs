@@ -93,7 +93,8 @@ internal sealed class ClientMemory(RequestMemory.Share memory, IActionScheduler 
         lock (_lock)
         {
             memory.Node.ChangeUnsent(-_charged);
-            (_charged, _isClosed) = (0, true);
+            _charged = 0;
+            _isClosed = true;
         }
         memory.Dispose();
     }

@@ -41,7 +41,8 @@ internal static class JsonMemory
     /// </summary>
     public static JsonDocument Parse(ReadOnlyMemory<byte> body, long parsedBytes, Func<ReadOnlyMemory<byte>, JsonDocument> parse)
     {
-        var (rows, kept) = (parsedBytes / TokenBytes * RowBytes, 0u);
+        var rows = parsedBytes / TokenBytes * RowBytes;
+        var kept = 0u;
         try
         {
             var document = parse(body);

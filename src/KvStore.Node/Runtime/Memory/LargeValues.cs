@@ -29,7 +29,8 @@ internal sealed class LargeValues
     public void Record(in BucketKey key, int bytes)
     {
         if (bytes < MinBytes && SizeOf(key) == 0) return;
-        var (slots, hash) = (LazyInitializer.EnsureInitialized(ref _slots, static () => new ulong[Slots]), HashOf(key));
+        var slots = LazyInitializer.EnsureInitialized(ref _slots, static () => new ulong[Slots]);
+        var hash = HashOf(key);
         Volatile.Write(ref slots[hash % Slots], bytes < MinBytes ? 0 : (hash >> 32 << 32) | (uint)bytes);
     }
 

@@ -16,7 +16,8 @@ public sealed record AntiEntropySettings(
 {
     internal static AntiEntropySettings Read(SettingsReader reader)
     {
-        var (least, most) = (TimeSpan.FromMilliseconds(10), TimeSpan.FromDays(365));
+        var least = TimeSpan.FromMilliseconds(10);
+        var most = TimeSpan.FromDays(365);
         var secondLook = reader.Duration("kv-store.anti-entropy.recheck-after", TimeSpan.Zero, TimeSpan.FromMinutes(1));
         var settings = new AntiEntropySettings(
             reader.Duration("kv-store.anti-entropy.interval", least, most),

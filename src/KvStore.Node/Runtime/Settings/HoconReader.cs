@@ -34,8 +34,11 @@ internal sealed partial class HoconReader
 
     private HoconReader(HoconSettings settings, string text, string? file, string[] section, int includes)
     {
-        (_settings, _at, _file, _section, _includes) =
-            (settings, new HoconCursor(text, Path.GetFileName(file)), file, section, includes);
+        _settings = settings;
+        _at = new HoconCursor(text, Path.GetFileName(file));
+        _file = file;
+        _section = section;
+        _includes = includes;
         if (!settings.TryAdd(text))
             throw _at.Error("the settings are too long: a file can have a million characters, with all that it includes");
     }
@@ -175,7 +178,9 @@ internal sealed partial class HoconReader
     {
         if (_at.Current == '\'')
             throw _at.Error("a single quote would become part of the value. Put the whole value in \"quotes\"");
-        var (line, isThere, parts) = (_at.Line, false, new List<HoconValue>());
+        var line = _at.Line;
+        var isThere = false;
+        var parts = new List<HoconValue>();
         for (var blanks = ""; !_at.AtLineEnd && _at.Current is not (',' or '}' or ']'); blanks = _at.TakeBlanks())
         {
             isThere = true;

@@ -37,7 +37,8 @@ internal sealed class NodeConfiguration
     public static NodeConfiguration Load(
         string? file, IEnumerable<KeyValuePair<string, string>> environment, IReadOnlyList<string> given)
     {
-        var (layers, mistakes) = (new List<Layer>(), new List<string>());
+        var layers = new List<Layer>();
+        var mistakes = new List<string>();
         var variables = environment.ToDictionary();
         Add(layers, Given(given, mistakes), "of the command line", mistakes);
         var service = EnvironmentSettings.ServiceIn(variables);

@@ -64,7 +64,8 @@ internal static class RuntimeSettings
         if (!KnownSettings.IsOfTheRuntime(path) || RemotingSettings.Ports.Contains(path) || !value.IsString()) return null;
         if (usual.Values is [HoconArray]) MakeList(value);
         if (!usual.IsString()) return null;
-        var (text, standard) = (value.GetString() ?? "", usual.GetString() ?? "");
+        var text = value.GetString() ?? "";
+        var standard = usual.GetString() ?? "";
         if (Levels.Contains(standard)) return MistakeInLevel(value, text);
         if (Choices.FirstOrDefault(words => words.Contains(standard)) is { } choice)
             return choice.Contains(text) || text.Contains('.', StringComparison.Ordinal)

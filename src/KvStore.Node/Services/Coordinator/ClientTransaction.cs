@@ -72,7 +72,8 @@ internal sealed class ClientTransaction(RequestId id, SplitTransaction split, IA
     /// <summary>An empty answer tells the client that the replies were lost.</summary>
     private ReadOnlyMemory<byte> Gather(TransactionOutcome.Done done)
     {
-        var (replies, answer) = (new List<Reply.List>(), new ArrayBufferWriter<byte>());
+        var replies = new List<Reply.List>();
+        var answer = new ArrayBufferWriter<byte>();
         foreach (var bytes in done.Replies)
         {
             if (!ReplyCodec.TryRead(bytes, out var reply) || reply is not Reply.List list) return default;

@@ -23,7 +23,8 @@ internal sealed class Coordinators
     /// <param name="start">Starts an actor under a name.</param>
     public Coordinators(RequestContext context, int count, int maxInFlight, Func<Props, string, IActorRef> start)
     {
-        (_context, _actors) = (context, new IActorRef[count]);
+        _context = context;
+        _actors = new IActorRef[count];
         var capacity = new RequestCapacity(maxInFlight);
         // Remote clients know the first one by its path, so it starts when all others exist.
         for (var i = count - 1; i >= 0; i--)

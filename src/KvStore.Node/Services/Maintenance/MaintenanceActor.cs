@@ -29,7 +29,8 @@ internal sealed class MaintenanceActor : ReceiveActor, IWithTimers
 
     public MaintenanceActor(ClusterContext node, IActorRef ringOwner, IActorRef antiEntropy)
     {
-        (_node, _interval) = (node, node.Settings.AntiEntropy.KeeperInterval);
+        _node = node;
+        _interval = node.Settings.AntiEntropy.KeeperInterval;
         _tasks = new MaintenanceTasks(
             _ => ringOwner.Tell(RingCommands.AdvanceMoves.Instance),
             partition => antiEntropy.Tell(new AntiEntropyActor.CompareNow(partition)),

@@ -31,7 +31,10 @@ internal sealed class DropPreparation
 
     public DropPreparation(RepairContext context, IActorRef healer, List<LostRange> ranges, bool acceptsRisk)
     {
-        (_context, _healer, _ranges, _acceptsRisk) = (context, healer, ranges, acceptsRisk);
+        _context = context;
+        _healer = healer;
+        _ranges = ranges;
+        _acceptsRisk = acceptsRisk;
         var partitions = context.Ring.Partitions.ToList();
         _replicas = partitions.FindAll(one => ranges.Exists(lost => lost.ReachesReplica(one))
             && context.MayHave(DataKeys.Meta(one)));
@@ -113,7 +116,11 @@ internal sealed class DropPreparation
             var (meta, lost) = _suspended[partition];
             Term? promised = _promised.TryGetValue(partition, out var term) ? term : null;
             if (meta is null && promised is null && !_acceptsRisk) return false;
-            if (meta is null) (meta, lost) = (DataLoss.Substitute(_context.Ring, promised), LostRange.All);
+            if (meta is null)
+            {
+                meta = DataLoss.Substitute(_context.Ring, promised);
+                lost = LostRange.All;
+            }
             foreach (var range in _ranges.Where(range => range.ReachesReplica(partition))) lost = range.Join(lost);
             meta = meta.AfterLoss(isOnlyPrimary: !_context.PeersOf(partition).Any());
             batch.Put(DataKeys.Meta(partition), ReplicaMetaCodec.Write(meta)).Put(DataKeys.Lost(partition), lost!.ToBytes());

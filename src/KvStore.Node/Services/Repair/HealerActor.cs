@@ -46,7 +46,8 @@ internal sealed class HealerActor : ReceiveActor, IWithTimers
         {
             if (now.AcceptsRisk) _givenUp = [.. Engine.Damaged.Select(static found => found.Table)];
             if (now.AcceptsRisk) EndPreparation();
-            (_retryAt, _isOverdue) = (TimeSpan.Zero, false);
+            _retryAt = TimeSpan.Zero;
+            _isOverdue = false;
             Check();
             Sender.Tell(now);
         });
@@ -99,7 +100,9 @@ internal sealed class HealerActor : ReceiveActor, IWithTimers
         }
         if (_surveyed.Count > 0) return;
         EndPreparation();
-        (Damage.Found, _backoff, _isOverdue) = (DiskDamage.Findings.None, TimeSpan.Zero, false);
+        Damage.Found = DiskDamage.Findings.None;
+        _backoff = TimeSpan.Zero;
+        _isOverdue = false;
     }
 
     /// <summary>Finds the unreadable blocks of newly damaged tables. A preparation that does not cover them ends.</summary>
@@ -177,7 +180,8 @@ internal sealed class HealerActor : ReceiveActor, IWithTimers
     private void EndPreparation()
     {
         _preparation?.End();
-        (_preparation, _askedAt) = (null, null);
+        _preparation = null;
+        _askedAt = null;
     }
 
     /// <summary>Peers probe only a node that delays requests, so this one reports its state unasked.</summary>

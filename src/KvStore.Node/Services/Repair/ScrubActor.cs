@@ -46,7 +46,8 @@ internal sealed class ScrubActor : ReceiveActor, IWithTimers
 
     public ScrubActor(RepairContext context, RepairControl control)
     {
-        (_context, _control) = (context, control);
+        _context = context;
+        _control = control;
         Receive<Tick>(_ => Continue());
         Receive<StartRepair>(request =>
         {
@@ -117,7 +118,8 @@ internal sealed class ScrubActor : ReceiveActor, IWithTimers
         _verifying.Clear();
         _replicas = null;
         _checking = null;
-        (_scrub, _request) = (new Scrub(Disk, from, isRequested: request is not null), request);
+        _scrub = new Scrub(Disk, from, isRequested: request is not null);
+        _request = request;
         _progress = new RepairProgress(Step.Scrubbing) { RemainingBytes = _scrub.RemainingBytes };
         ContinueAfter(TimeSpan.Zero);
     }
@@ -152,7 +154,8 @@ internal sealed class ScrubActor : ReceiveActor, IWithTimers
         else if (_request is null) End();
         else
         {
-            (_progress, _healingSince) = (_progress with { Current = Step.Healing }, Now);
+            _progress = _progress with { Current = Step.Healing };
+            _healingSince = Now;
             Disk.Damage.Healer.Tell(new HealerActor.HealNow(_request.AcceptsRisk));
             ContinueAfter(VerifyTimeout);
         }
@@ -206,7 +209,8 @@ internal sealed class ScrubActor : ReceiveActor, IWithTimers
 
     private void End()
     {
-        (_progress, _scrub) = (_progress with { Current = Step.Idle }, null);
+        _progress = _progress with { Current = Step.Idle };
+        _scrub = null;
         ContinueAfter(FirstCheck);
     }
 

@@ -61,7 +61,9 @@ internal sealed class Evictor(LimitContext context, BucketUse use, SizeControl c
     {
         if (_sent.Remove(reply.Tag, out var eviction)) OnEvicted(eviction, reply.Answer);
         if (reply.Tag != _scan) return;
-        (_scan, _settled, _hasSucceeded) = (null, _lastRequest, false);
+        _scan = null;
+        _settled = _lastRequest;
+        _hasSucceeded = false;
         var victims = reply.Answer is SampleScan.Result sampled ? OnSampled(sampled) : OnSwept((SweepScan.Result)reply.Answer);
         foreach (var batch in Eviction.Of(victims, use.Bucket, Requests.Ring)) _unsent.Enqueue(batch);
     }
@@ -82,14 +84,16 @@ internal sealed class Evictor(LimitContext context, BucketUse use, SizeControl c
     {
         if (_unswept.Count == 0 && Requests.Alarms.Now >= _sweepAt)
         {
-            (_sweepAt, _tombstones) = (Requests.Alarms.Now + SweepEvery, 0);
+            _sweepAt = Requests.Alarms.Now + SweepEvery;
+            _tombstones = 0;
             foreach (var partition in FindPartitions()) _unswept.Enqueue(partition);
         }
         var evicts = control.Excess > 0 && _partitions.Length > 0;
         if (!evicts && _unswept.Count == 0) return;
         _hasSwept = _unswept.Count > 0 && !(evicts && _hasSwept);
         _scan = NextTag();
-        var (replyTo, now) = (new TaggedRef(self, _scan.Value), Requests.Clock.Now);
+        var replyTo = new TaggedRef(self, _scan.Value);
+        var now = Requests.Clock.Now;
         context.Storage.Tell(_hasSwept
             ? new SweepScan(replyTo, use.Bucket, _unswept.Peek(), _sweepFrom, now - ExpiryGrace)
             : new SampleScan(replyTo, use.Bucket, _partitions, _cursor, control.Excess * SizeControl.SampleFactor, now));
@@ -109,7 +113,8 @@ internal sealed class Evictor(LimitContext context, BucketUse use, SizeControl c
             Requests.AntiEntropy.Tell(new AntiEntropyActor.ReapNow(_unswept.Peek()), ActorRefs.NoSender);
             Requests.AntiEntropy.Tell(new AntiEntropyActor.CompareNow(_unswept.Peek()), ActorRefs.NoSender);
         }
-        (_sweepFrom, _tombstones) = (result.Next, _tombstones + result.Tombstones + result.Expired.Count);
+        _sweepFrom = result.Next;
+        _tombstones += result.Tombstones + result.Expired.Count;
         if (result.Next is null) _unswept.Dequeue();
         if (_unswept.Count == 0) use.Tombstones = _tombstones;
         return [.. result.Expired.DistinctBy(victim => victim.Key)];
@@ -117,7 +122,8 @@ internal sealed class Evictor(LimitContext context, BucketUse use, SizeControl c
 
     private void Send(Eviction eviction)
     {
-        var (tag, first) = (NextTag(), new BucketKey(use.Bucket.Name, eviction.Victims[0].Key));
+        var tag = NextTag();
+        var first = new BucketKey(use.Bucket.Name, eviction.Victims[0].Key);
         _sent.Add(tag, eviction);
         var request = new ClientProtocol.RunCommand(
             new RequestId(_session, ++_lastRequest), first, eviction.Encode(), Requests.Timeouts.Request) { Settled = _settled };

@@ -78,7 +78,8 @@ internal sealed class SampleScan(
                 : new IterateOptions { LowerBound = begin, UpperBound = end, FillCache = false });
             if (from is null) records.SeekToFirst();
             else records.Seek(from);
-            for (var (keys, bytes) = (0, 0); records.Valid; keys++, records.Next())
+            var bytes = 0;
+            for (var keys = 0; records.Valid; keys++, records.Next())
             {
                 if (keys == PieceKeys || bytes >= PieceBytes || IsEnough) return records.Key.ToArray();
                 if (_sample.Count - _keysBefore >= _share)
@@ -100,7 +101,8 @@ internal sealed class SampleScan(
     private int Add(LsmStore store, PartitionId partition, StoreIterator at)
     {
         var isEntry = DataKeys.TryReadDue(at.Key, out var entry);
-        var (name, record) = (entry.Key, isEntry ? store.Get(DataKeys.State(partition, entry.Key)) : at.Value.ToArray());
+        var name = entry.Key;
+        var record = isEntry ? store.Get(DataKeys.State(partition, entry.Key)) : at.Value.ToArray();
         if (record is null) return 0;
         if (SiblingSetCodec.TryRead(record, out var state) && state.Siblings is not [{ IsTombstone: true }]
             && (isEntry || DataKeys.TryReadState(at.Key, out _, out name))

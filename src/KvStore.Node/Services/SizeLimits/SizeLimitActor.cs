@@ -28,7 +28,9 @@ internal sealed class SizeLimitActor : ReceiveActor, IWithTimers
 
     public SizeLimitActor(LimitContext context, BucketUse use)
     {
-        (_context, _use, _control) = (context, use, new SizeControl(use));
+        _context = context;
+        _use = use;
+        _control = new SizeControl(use);
         _evictor = use.Bucket.Evicts ? new Evictor(context, use, _control, Self) : null;
         Receive<Tick>(_ => OnTick());
         Receive<Tagged>(reply =>
@@ -68,7 +70,8 @@ internal sealed class SizeLimitActor : ReceiveActor, IWithTimers
 
     private (long Tag, KeysCounted? Result) Count(HashSet<PartitionId> partitions)
     {
-        var (tag, bucket) = (_context.Node.Disk.NextLife(), _use.Bucket);
+        var tag = _context.Node.Disk.NextLife();
+        var bucket = _use.Bucket;
         if (partitions.Count == 0) return (tag, new KeysCounted(default, []));
         _context.Coordinator.Tell(
             new CountKeys(bucket.Name, IsEstimate: true, partitions) { WithRows = bucket.IsStrong, IsUrgent = true },

@@ -21,14 +21,16 @@ internal sealed class SweepScan(IActorRef replyTo, BucketDefinition bucket, Part
 
     protected override (object, long) Run(LsmStore store)
     {
-        var (expired, tombstones) = (new List<Victim>(), 0);
+        var expired = new List<Victim>();
+        var tombstones = 0;
         var (begin, end) = DataKeys.DueOf(Partition, bucket.Name);
         try
         {
             using var index =
                 store.NewIterator(new IterateOptions { LowerBound = from ?? begin, UpperBound = end, FillCache = false });
             index.SeekToFirst();
-            for (var (entries, bytes) = (0, 0); index.Valid; entries++, index.Next())
+            var bytes = 0;
+            for (var entries = 0; index.Valid; entries++, index.Next())
             {
                 if (entries == MaxEntries || expired.Count == MaxKeys || bytes >= MaxBytes)
                     return (new Result(expired, tombstones, index.Key.ToArray()), 0);

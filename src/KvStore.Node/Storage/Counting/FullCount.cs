@@ -20,14 +20,16 @@ internal sealed class FullCount(LsmStore store, Recounts.AtSnapshot job) : IReco
 
     public RecountStep ReadPiece()
     {
-        var (partition, bucket) = (job.Request.Partition, job.Request.For.Bucket);
+        var partition = job.Request.Partition;
+        var bucket = job.Request.For.Bucket;
         if (_keys is null)
         {
             var prefix = DataKeys.States(partition, bucket.Name);
             _keys = store.NewIterator(new IterateOptions { Prefix = prefix, Snapshot = job.Snapshot, FillCache = false });
             _keys.SeekToFirst();
         }
-        for (var (keys, bytes) = (0, 0); _keys.Valid && keys < PieceKeys && bytes < PieceBytes; keys++, _keys.Next())
+        var bytes = 0;
+        for (var keys = 0; _keys.Valid && keys < PieceKeys && bytes < PieceBytes; keys++, _keys.Next())
         {
             if (ReadState(_keys, out var name) is not { } counted) return RecountStep.Unreadable;
             Count.Change(name.Key, before: default, counted, Count.AsOf);

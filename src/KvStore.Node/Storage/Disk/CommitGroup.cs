@@ -66,7 +66,8 @@ internal sealed class CommitGroup(
                 ? new DataWrite(key.ToArray(), value.ToArray()) { IsPatch = kind == ValueKind.Patch }
                 : new DataWrite(key.ToArray(), Value: null, kind == ValueKind.RangeDelete ? value.ToArray() : null);
         }
-        var (commits, start) = (new List<Commit>(members.Length), 0);
+        var commits = new List<Commit>(members.Length);
+        var start = 0;
         foreach (var member in members)
         {
             var own = new WriteTicket(member.Writer, member.WriterId, ticket.Generation, member.Tag, member.WantsLogged);

@@ -49,7 +49,8 @@ internal abstract class DiskJob(IActorRef replyTo, PartitionId partition) : ILoc
     /// </summary>
     public void Step(NodeDisk disk, IActorRef self)
     {
-        var (result, backgroundBytes) = (default(object), 0L);
+        var result = default(object);
+        var backgroundBytes = 0L;
         try
         {
             (result, backgroundBytes) = Run(disk.Store);

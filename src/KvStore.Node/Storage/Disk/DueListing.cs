@@ -19,8 +19,11 @@ internal static class DueListing
 
     public static (StorageProtocol.DueListed Page, long BytesRead) Read(LsmStore store, StorageProtocol.ListDue request)
     {
-        var (entries, unreadable) = (new List<DueKey>(), new List<BucketKey>());
-        var (next, hasHoles, bytes) = (default(byte[]), false, 0L);
+        var entries = new List<DueKey>();
+        var unreadable = new List<BucketKey>();
+        var next = default(byte[]);
+        var hasHoles = false;
+        var bytes = 0L;
         try
         {
             next = request.DueBy is { } dueBy
@@ -61,7 +64,8 @@ internal static class DueListing
         states.SeekToFirst();
         for (var read = 0; states.Valid && read < MaxScanned && bytes < MaxScannedBytes; states.Next())
         {
-            (read, bytes) = (read + 1, bytes + states.Value.Length);
+            read++;
+            bytes += states.Value.Length;
             if (!DataKeys.TryReadState(states.Key, out _, out var name)) continue;
             if (!SiblingSetCodec.TryRead(states.Value.ToArray(), out var state)) unreadable.Add(name);
             else if (DueKey.Of(name, state) is { } entry && !Contains(store, DataKeys.Due(request.Partition, entry)))

@@ -23,7 +23,8 @@ internal sealed class ForkCheckpoints
 
     public ForkCheckpoints(IFileSystem files, string dataDirectory)
     {
-        (_files, _dataDirectory) = (files, dataDirectory.TrimEnd('/'));
+        _files = files;
+        _dataDirectory = dataDirectory.TrimEnd('/');
         _mayExist = files.DirectoryExists(Folder);
     }
 

@@ -43,7 +43,11 @@ public sealed class NodeDisk : IExtension
     private volatile bool _isFull;
     private volatile bool _isBroken;
 
-    internal NodeDisk(ActorSystem system) => (_system, Pace) = (system, new BackgroundPace(system.Scheduler));
+    internal NodeDisk(ActorSystem system)
+    {
+        _system = system;
+        Pace = new BackgroundPace(system.Scheduler);
+    }
 
     /// <summary>The node's data.</summary>
     /// <exception cref="InvalidOperationException">The node has not been started in this actor system.</exception>
@@ -162,7 +166,8 @@ public sealed class NodeDisk : IExtension
     public DataSet Open(NodeSettings settings, NodeStartup startup, bool mayBeEmpty = true)
     {
         if (_data is not null) throw new InvalidOperationException("A node has been started in this actor system already.");
-        (Settings, HasShards) = (settings.Storage, settings.Shards > 1);
+        Settings = settings.Storage;
+        HasShards = settings.Shards > 1;
         var options = settings.Storage.EngineOptions(startup) with
         {
             CompactionDelay = bytes => Pace.Take(PacedWork.Compaction, bytes),
@@ -317,13 +322,18 @@ public sealed class NodeDisk : IExtension
         lock (_checkpointsGate) return _checkpoints ??= create();
     }
 
-    internal void OnStorageStarted(OperationTimer writes, DiskReaders readers) => (_writeTimer, _readers) = (writes, readers);
+    internal void OnStorageStarted(OperationTimer writes, DiskReaders readers)
+    {
+        _writeTimer = writes;
+        _readers = readers;
+    }
 
     /// <summary>Closes a data set that no actor has used, so that another can be opened.</summary>
     internal void Discard()
     {
         Close();
-        (_data, _gauges) = (null, null);
+        _data = null;
+        _gauges = null;
         HasDiscardedTail = false;
     }
 

@@ -29,7 +29,9 @@ internal sealed class PartitionScan
 
     public PartitionScan(LsmStore store, StoreSnapshot snapshot, StorageProtocol.Scan request)
     {
-        (_store, _snapshot, Request) = (store, snapshot, request);
+        _store = store;
+        _snapshot = snapshot;
+        Request = request;
         _ranges = new(request.Deleted ?? DataKeys.StatesOfOthers(request.Partition, buckets: []));
     }
 

@@ -25,7 +25,8 @@ internal sealed class ReaderActor : ReceiveActor
 
     public ReaderActor(NodeDisk disk, OperationTimer timer)
     {
-        (_disk, _timer) = (disk, timer);
+        _disk = disk;
+        _timer = timer;
         Receive<LoadAll>(batch => OnLoad(batch.Loads));
         Receive<Open>(OnOpen);
         Receive<DiskJob>(job => job.Step(disk, Self));

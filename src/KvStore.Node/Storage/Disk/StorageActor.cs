@@ -57,7 +57,8 @@ internal sealed class StorageActor : UntypedActor, IWithTimers
 
     public StorageActor(NodeDisk disk)
     {
-        (_disk, _generation) = (disk, disk.NextLife());
+        _disk = disk;
+        _generation = disk.NextLife();
         _readers = new DiskReaders(disk, Context);
         disk.OnStorageStarted(_progress.Timer, _readers);
     }
@@ -247,7 +248,9 @@ internal sealed class StorageActor : UntypedActor, IWithTimers
     {
         _submitQueued &= isRetry;
         if (_gathered.Count == 0 || (_disk.IsBehind && !_disk.IsFull && !isRetry)) return;
-        var (tickets, self, progress) = (_tickets, _self, _progress);
+        var tickets = _tickets;
+        var self = _self;
+        var progress = _progress;
         // A batch that the engine does not accept yet is timed from its first attempt.
         if (!_isTimed) progress.Timer.Begin();
         _isTimed = true;
@@ -268,7 +271,8 @@ internal sealed class StorageActor : UntypedActor, IWithTimers
         _gathered.Clear();
         _submittedTickets.Enqueue(tickets);
         _tickets = NextTickets();
-        (_synced, _isTimed) = (false, false);
+        _synced = false;
+        _isTimed = false;
         if (isComplete) End(self, progress, tickets, new WriteCompletion(result.Sequence, null));
     }
 

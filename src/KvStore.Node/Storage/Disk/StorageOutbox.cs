@@ -112,6 +112,9 @@ internal sealed class StorageOutbox(IActorRef storage, NodeDisk? disk = null)
             _entries.Add(new Envelope(group, ActorRefs.NoSender));
             _members.Clear();
         }
-        (_records, _ended, _wantsLogged, _synced) = (null, (0, 0), false, false);
+        _records = null;
+        _ended = (0, 0);
+        _wantsLogged = false;
+        _synced = false;
     }
 }

@@ -41,9 +41,14 @@ internal sealed class NameListing(StorageProtocol.ListNames request)
     /// <summary>Returns null if a record is unreadable.</summary>
     private KeyPage? ReadIndex(LsmStore store)
     {
-        var (partition, keys) = (request.Request.Partition, ImmutableArray.CreateBuilder<Key>());
+        var partition = request.Request.Partition;
+        var keys = ImmutableArray.CreateBuilder<Key>();
         var (begin, end) = DataKeys.NamesOf(partition, request.Bucket.Name, request.Request.From.First);
-        var (entries, reads, keyBytes, stateBytes, last) = (0, 0, 0, 0L, default(ScanPosition?));
+        var entries = 0;
+        var reads = 0;
+        var keyBytes = 0;
+        var stateBytes = 0L;
+        var last = default(ScanPosition?);
         using var index = store.NewIterator(new IterateOptions { LowerBound = begin, UpperBound = end, FillCache = false });
         for (index.SeekToFirst(); index.Valid; index.Next(), entries++)
         {
@@ -76,7 +81,8 @@ internal sealed class NameListing(StorageProtocol.ListNames request)
     /// <summary>Returns null if a record is unreadable.</summary>
     private KeyPage? Scan(LsmStore store)
     {
-        var (partition, bucket) = (request.Request.Partition, request.Bucket);
+        var partition = request.Request.Partition;
+        var bucket = request.Bucket;
         var page = new KeyPageBuilder(request.Request.From, request.Max);
         var ofBucket = DataKeys.States(partition, bucket.Name);
         var pattern = request.Request.Pattern is { } sent ? sent.Span : "*"u8;

@@ -25,7 +25,8 @@ public sealed class EarlyCommitSpec(RespNode node) : IClassFixture<RespNode>
         Assert.Equal("+OK\r\n", client.Ask("SET", "k", "old"));
         client.Ask("CONFIG", "SET", "notify-keyspace-events", "K$");
         subscriber.Say("PSUBSCRIBE *");
-        var (ring, key) = (node.Spaces.Ring, new BucketKey(BucketName.Create(bucket), Key.Of("k")));
+        var ring = node.Spaces.Ring;
+        var key = new BucketKey(BucketName.Create(bucket), Key.Of("k"));
         var now = node.Spaces.Gateway.Time.GetUtcNow().ToUnixTimeMilliseconds();
         var name = new TransactionName(new RequestId(session, 1), now, ring.PartitionOf(key));
         var script = "redis.call('SET', KEYS[1], 'new') redis.call('PUBLISH', 'news', 'hello')"u8.ToArray();

@@ -40,7 +40,10 @@ public sealed class GeneratedBlockingSpec(RespNode node) : IClassFixture<RespNod
         foreach (var seed in Enumerable.Range(firstSeed, Seeds))
         {
             using Side theirs = new(server.Port, protocol, bucket: null), ours = new(node.Port.Port, protocol, bucket);
-            var (random, blocked, number, log) = (new Random(seed), new HashSet<int>(), 0, $"seed {seed}");
+            var random = new Random(seed);
+            var blocked = new HashSet<int>();
+            var number = 0;
+            var log = $"seed {seed}";
             // Readers of two streams have their own group, because Redis requeues one that it has woken in vain.
             foreach (var group in (string[])["X0 g", "X1 g", "X0 h", "X1 h"]) Run($"XGROUP CREATE {group} $ MKSTREAM", client: 0);
             for (var step = 0; step < Steps; step++)
@@ -65,7 +68,8 @@ public sealed class GeneratedBlockingSpec(RespNode node) : IClassFixture<RespNod
 
             void Compare(int client)
             {
-                var (expected, found) = (ReplyOf(theirs[client]), ReplyOf(ours[client]));
+                var expected = ReplyOf(theirs[client]);
+                var found = ReplyOf(ours[client]);
                 Assert.True(expected == found, $"{log}\nclient {client}: {expected} in redis-server, {found} here");
                 blocked.Remove(client);
             }
@@ -96,7 +100,8 @@ public sealed class GeneratedBlockingSpec(RespNode node) : IClassFixture<RespNod
         static List<string> Run(Side side)
         {
             using var _ = side;
-            var (main, replies) = (side[0], new List<string>());
+            var main = side[0];
+            var replies = new List<string>();
             Say("FLUSHDB", "MULTI", "BLPOP a 0", "BLMOVE a b LEFT LEFT 0", "BZPOPMIN a 0", "BLMPOP 0 1 a LEFT", "EXEC");
             replies.Add(main.Ask("EVAL", "return {redis.call('BLPOP', KEYS[1], 0)}", "1", "a"));
             Wait(["BLMOVE a b LEFT LEFT 0", "BRPOPLPUSH b c 0", "BLPOP c 0"], "RPUSH a chain");
@@ -137,13 +142,15 @@ public sealed class GeneratedBlockingSpec(RespNode node) : IClassFixture<RespNod
     public async Task No_element_is_lost_to_a_timeout()
     {
         using var side = new Side(node.Port.Port, "2", "default");
-        var (left, popped) = (300, new System.Collections.Concurrent.ConcurrentBag<string>());
+        var left = 300;
+        var popped = new System.Collections.Concurrent.ConcurrentBag<string>();
         var workers = Enumerable.Range(1, 3).Select(client => Task.Factory.StartNew(
             () =>
             {
                 while (Volatile.Read(ref left) > 0)
                 {
-                    if (side[client].Say("BRPOP race:a race:b 0.001") is not "_*" and var reply) popped.Add(reply);
+                    var reply = side[client].Say("BRPOP race:a race:b 0.001");
+                    if (reply is not "_*") popped.Add(reply);
                 }
             },
             CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default)).ToArray();

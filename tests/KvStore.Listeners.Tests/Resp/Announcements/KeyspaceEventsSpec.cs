@@ -43,10 +43,15 @@ public sealed class KeyspaceEventsSpec(RespNode node) : IClassFixture<RespNode>
         var differences = new List<string>();
         foreach (var command in Script.Select(line => line.Split(' ')).Concat(prepared))
         {
-            var (expected, found) = (Events(theirs, theirEvents, command), Events(ours, ourEvents, command));
+            var expected = Events(theirs, theirEvents, command);
+            var found = Events(ours, ourEvents, command);
             if (bucket != "default") found = found.Replace($"@{bucket}__", "@0__", StringComparison.Ordinal);
             // Each database publishes its own events.
-            if (command[0] == "MOVE") (expected, found) = (Sorted(expected), Sorted(found));
+            if (command[0] == "MOVE")
+            {
+                expected = Sorted(expected);
+                found = Sorted(found);
+            }
             // Redis has an event for an LTRIM that removes nothing, and none for a BITFIELD that only pads its string.
             var isKnown = (command[0] == "LTRIM" && found == "")
                 || (command[0] == "BITFIELD" && expected == string.Join(' ', found.Split(' ').Where(one => !IsSetBit(one))));

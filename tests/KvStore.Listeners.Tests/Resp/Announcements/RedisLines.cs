@@ -18,7 +18,8 @@ internal static class RedisLines
     /// <summary>Returns the pushes that precede the reply to a command, and that reply.</summary>
     public static (List<string> Pushes, string Reply) Exchange(this RawRedis redis, string line)
     {
-        var (pushes, reply) = (new List<string>(), redis.Say(line));
+        var pushes = new List<string>();
+        var reply = redis.Say(line);
         for (; reply[0] == '>'; reply = redis.Next()) pushes.Add(reply);
         return (pushes, reply);
     }

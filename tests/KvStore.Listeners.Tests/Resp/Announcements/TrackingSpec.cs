@@ -24,7 +24,8 @@ public sealed class TrackingSpec(RespNode node) : IClassFixture<RespNode>
 
         static List<string> Run(int port, int seed)
         {
-            var (random, log) = (new Random(seed), new List<string>());
+            var random = new Random(seed);
+            var log = new List<string>();
             using RawRedis one = Connect(port), other = Connect(port), writer = Connect(port);
             Say(one, $"CLIENT TRACKING ON{Modes[seed % Modes.Length]}");
             Say(other, $"CLIENT TRACKING ON{Modes[random.Next(Modes.Length)]}");

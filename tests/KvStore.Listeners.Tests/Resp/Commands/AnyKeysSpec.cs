@@ -84,7 +84,8 @@ public sealed class AnyKeysSpec(RespNode node) : IClassFixture<RespNode>
         const string script = "for _, key in ipairs{KEYS[1], ARGV[1]} do redis.call('SET', key, redis.call('GET', key) + 1) end";
         using var writer = Connect(bucket);
         writer.Ask("MSET", "q:a", "0", "q:b", "0");
-        var (scripts, total) = (Task.WhenAll(Repeat("q:a", "q:b"), Repeat("q:b", "q:a")), 60);
+        var scripts = Task.WhenAll(Repeat("q:a", "q:b"), Repeat("q:b", "q:a"));
+        var total = 60;
         for (; !scripts.IsCompleted; total++) Assert.StartsWith(":", writer.Ask("INCR", "q:a"), StringComparison.Ordinal);
         await scripts;
         Assert.Equal($":{total}\r\n:60\r\n", writer.Ask("INCRBY", "q:a", "0") + writer.Ask("INCRBY", "q:b", "0"));

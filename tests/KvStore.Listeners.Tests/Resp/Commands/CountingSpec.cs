@@ -83,7 +83,8 @@ public sealed class CountingSpec() : ActorSpec(TestNodes.ConfigOf(TestNodes.Alon
         }
         Assert.Equal([":1", ":2", ":2"], await Task.WhenAll(asked));
 
-        var (last, open) = (Ask("DBSIZE"), new PartitionId(5));
+        var last = Ask("DBSIZE");
+        var open = new PartitionId(5);
         await ExpectMsgAsync<CountKeys>(Timeout);
         LastSender.Tell(new KeysCounted(new KeyTotals(40, 0, 0, 0), [open]));
         var list = await ExpectMsgAsync<ClientProtocol.ListKeys>(Timeout);

@@ -9,7 +9,8 @@ public sealed class EarlierClientsSpec(RespNode node) : IClassFixture<RespNode>
     [Fact]
     public async Task A_read_is_refused_with_the_advice_to_update()
     {
-        var (gateway, key) = (node.Spaces.Gateway, new BucketKey(BucketName.Default, Key.Of("old")));
+        var gateway = node.Spaces.Gateway;
+        var key = new BucketKey(BucketName.Default, Key.Of("old"));
         Assert.IsType<ClientProtocol.GetDone>(await gateway.Ask(gateway.Get(key), default));
 
         var reply = await gateway.Ask(gateway.Get(key) with { IsFromOldClient = true }, default);

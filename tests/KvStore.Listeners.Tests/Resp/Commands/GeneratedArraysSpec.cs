@@ -30,7 +30,8 @@ public sealed class GeneratedArraysSpec(RespNode node) : IClassFixture<RespNode>
             for (var i = 0; i < 50; i++) yield return generated.Next();
             foreach (var key in generated.Keys.Where(one => theirs.Ask("EXISTS", one) == ":1\r\n"))
             {
-                var (mine, other) = (ReplyTree.Of(ours.Ask("DUMP", key)).Text, ReplyTree.Of(theirs.Ask("DUMP", key)).Text);
+                var mine = ReplyTree.Of(ours.Ask("DUMP", key)).Text;
+                var other = ReplyTree.Of(theirs.Ask("DUMP", key)).Text;
                 Assert.Equal("+OK\r\n", theirs.Ask("RESTORE", key, "0", mine, "REPLACE"));
                 Assert.Equal("+OK\r\n", ours.Ask("RESTORE", key, "0", other, "REPLACE"));
                 yield return ["ARSCAN", key, "0", "18446744073709551614"];

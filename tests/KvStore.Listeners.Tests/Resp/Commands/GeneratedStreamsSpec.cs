@@ -89,7 +89,8 @@ public sealed class GeneratedStreamsSpec(RespNode node) : IClassFixture<RespNode
         ours.Ask("KV.USE", bucket);
         Assert.Matches(@"^\d{13}-0$", ReplyTree.Of(ours.Ask("XADD", "log", "*", "f", "v")).Text);
         ours.Ask("SET", "label", "text");
-        var (scanned, cursor) = (new List<string>(), "0");
+        var scanned = new List<string>();
+        var cursor = "0";
         do
         {
             var page = ReplyTree.Of(ours.Ask("SCAN", cursor, "TYPE", "stream", "MATCH", "l*", "COUNT", "1000")).Items;

@@ -40,7 +40,8 @@ public sealed class GeneratedTransactionsSpec(RespNode node) : IClassFixture<Res
         {
             var random = new Random(seed);
             string[][] commands = [.. Lines(random).Select(line => Fill(line, random, $"{tags}-{seed / 10}", tags))];
-            var (expected, found) = (Ask(theirs, commands), Ask(ours, commands));
+            var expected = Ask(theirs, commands);
+            var found = Ask(ours, commands);
             Assert.True(
                 expected == found,
                 $"seed {seed}: {string.Join("; ", commands.Select(command => string.Join(' ', command)))}\n{expected}\n{found}");
@@ -49,7 +50,8 @@ public sealed class GeneratedTransactionsSpec(RespNode node) : IClassFixture<Res
 
     private static string[] Fill(string line, Random random, string prefix, int tags)
     {
-        var (words, common) = (line.Split(' '), random.Next(tags));
+        var words = line.Split(' ');
+        var common = random.Next(tags);
         var acceptsAnyKeys = words[0] is "DEL" or "EXISTS" or "MGET" or "MSET";
         return Array.ConvertAll(words, word => word switch
         {

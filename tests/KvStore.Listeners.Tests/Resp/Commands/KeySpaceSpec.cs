@@ -142,7 +142,8 @@ public sealed class KeySpaceSpec : IClassFixture<RespNode>, IDisposable
 
     private List<string> Scan(string type)
     {
-        var (keys, cursor) = (new List<string>(), "0");
+        var keys = new List<string>();
+        var cursor = "0";
         do
         {
             var words = Last($"SCAN {cursor} TYPE {type}").Split(' ').Where(word => word[0] is not ('*' or '$')).ToList();

@@ -32,7 +32,8 @@ public sealed partial class OperatorCommandsSpec(RespNode node) : IClassFixture<
     {
         using RawRedis caller = new(port), subscriber = new(port), other = new(port);
         subscriber.Ask("SUBSCRIBE", "a");
-        var (own, id) = (caller.Ask("CLIENT", "ID")[1..^2], other.Ask("CLIENT", "ID")[1..^2]);
+        var own = caller.Ask("CLIENT", "ID")[1..^2];
+        var id = other.Ask("CLIENT", "ID")[1..^2];
         var listed = Fields().Match(caller.Ask("CLIENT", "LIST", "TYPE", "pubsub")).Value;
         var replies = Run(
             caller, $"CLIENT KILL TYPE pubsub;CLIENT LIST TYPE pubsub;CLIENT KILL ID {id} TYPE normal;CLIENT KILL ID {own}");
@@ -118,7 +119,8 @@ public sealed partial class OperatorCommandsSpec(RespNode node) : IClassFixture<
                 await request.Blocking.Interrupted;
                 return request.Blocking.GiveUp(RespReply.NullArray);
             }) with { MayBlock = _ => true });
-        var (waiting, other) = (listener.Connect(), listener.Connect());
+        var waiting = listener.Connect();
+        var other = listener.Connect();
         await waiting.Send("BLOCK\r\n");
         await blocked.Task.WaitAsync(PipedListener.Timeout);
         await other.Send($"CLIENT UNBLOCK 1 {reason}\r\nCLIENT UNBLOCK 1\r\n");
@@ -134,7 +136,12 @@ public sealed partial class OperatorCommandsSpec(RespNode node) : IClassFixture<
         foreach (var command in commands.Split(';')) client.Send(command.Split(' '));
         client.Send("ECHO", "end");
         var replies = "";
-        while (client.Receive() is var reply and not "$3\r\nend\r\n") replies += reply;
+        while (true)
+        {
+            var reply = client.Receive();
+            if (reply == "$3\r\nend\r\n") break;
+            replies += reply;
+        }
         return replies;
     }
 

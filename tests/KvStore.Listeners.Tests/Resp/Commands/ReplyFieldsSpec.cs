@@ -84,7 +84,8 @@ public sealed partial class ReplyFieldsSpec(RespNode node) : IClassFixture<RespN
     public void A_client_has_the_fields_of_Redis_in_its_order(string command, params string[] additional)
     {
         var (theirs, ours) = Both(command);
-        var (expected, actual) = (ClientFields(theirs), ClientFields(ours));
+        var expected = ClientFields(theirs);
+        var actual = ClientFields(ours);
         // Redis 8 has added the fields after lib-ver, and two in between.
         string[] names = [.. expected.Keys.TakeWhile(name => name != "io-thread").Except(["omem-shared", "omem-unshared"])];
         Assert.Equal([.. names, .. additional], actual.Keys);

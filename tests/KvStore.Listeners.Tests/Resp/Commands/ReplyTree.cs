@@ -15,7 +15,8 @@ internal sealed record ReplyTree(char Type, string Text, ReplyTree[] Items)
 
         ReplyTree Next()
         {
-            var (type, line) = (reply[at++], Take(reply.IndexOf("\r\n", at, StringComparison.Ordinal) - at));
+            var type = reply[at++];
+            var line = Take(reply.IndexOf("\r\n", at, StringComparison.Ordinal) - at);
             if (type is not ('$' or '=' or '*' or '~' or '%' or '>')) return new ReplyTree(type, line, []);
             var count = int.Parse(line, CultureInfo.InvariantCulture);
             return count < 0 ? new ReplyTree('_', $"{type}", [])

@@ -36,7 +36,8 @@ public sealed class GeneratedPubSubSpec(RespNode node) : IClassFixture<RespNode>
         var random = new Random(protocol[0]);
         for (var step = 0; step < Steps; step++)
         {
-            var (client, line) = (random.Next(Clients), Lines[random.Next(Lines.Length)]);
+            var client = random.Next(Clients);
+            var line = Lines[random.Next(Lines.Length)];
             string[][] commands = [.. line.Split(';').Select(command => command.Split(' ').Select(word => word switch
             {
                 "C" => Channels[random.Next(Channels.Length)],
@@ -44,7 +45,8 @@ public sealed class GeneratedPubSubSpec(RespNode node) : IClassFixture<RespNode>
                 "H" => protocol,
                 _ => word,
             }).ToArray())];
-            var (expected, found) = (theirs.Run(client, commands), ours.Run(client, commands));
+            var expected = theirs.Run(client, commands);
+            var found = ours.Run(client, commands);
             Assert.True(expected == found, $"step {step}, client {client}: {line}\n{expected}\n{found}");
         }
     }
@@ -85,7 +87,8 @@ public sealed class GeneratedPubSubSpec(RespNode node) : IClassFixture<RespNode>
             // A node answers PING without waiting for earlier commands, and so before their messages. SELECT waits.
             client.Send("SELECT", "0");
             client.Send("PING", "end");
-            var (replies, patternMessages) = (new List<string>(), new List<string>());
+            var replies = new List<string>();
+            var patternMessages = new List<string>();
             while (client.Receive() is var reply && !reply.EndsWith("$3\r\nend\r\n", StringComparison.Ordinal))
             {
                 if (reply.Contains("standalone", StringComparison.Ordinal)) continue;

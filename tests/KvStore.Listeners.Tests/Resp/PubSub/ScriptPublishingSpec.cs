@@ -47,7 +47,12 @@ public sealed class ScriptPublishingSpec(RespNode node) : IClassFixture<RespNode
         subscriber.Ask("SSUBSCRIBE", "news");
         var text = string.Concat(commands.Select(client.Ask));
         subscriber.Send("RESET");
-        while (subscriber.Receive() is var message and not "+RESET\r\n") text += message;
+        while (true)
+        {
+            var message = subscriber.Receive();
+            if (message == "+RESET\r\n") break;
+            text += message;
+        }
         return text;
     }
 }

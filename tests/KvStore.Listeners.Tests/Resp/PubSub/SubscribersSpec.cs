@@ -15,7 +15,8 @@ public sealed class SubscribersSpec(RespNode node) : IClassFixture<RespNode>
         using RawRedis publisher = new(node.Port.Port), stalled = new(node.Port.Port), reading = new(node.Port.Port);
         stalled.Ask("SUBSCRIBE", "news");
         reading.Ask("SUBSCRIBE", "news");
-        var (payload, received) = (new string('x', 1 << 20), new List<string>());
+        var payload = new string('x', 1 << 20);
+        var received = new List<string>();
         for (var i = 0; i < 64 && !received.Contains(":1\r\n"); i++)
         {
             received.Add(publisher.Ask("PUBLISH", "news", payload));
