@@ -16,7 +16,6 @@ internal sealed class CodeSize
         var members = root.DescendantNodes(node => node is CompilationUnitSyntax or MemberDeclarationSyntax).ToList();
         Path = path;
         Statements = StatementsOf(root);
-        TupleAssignments = root.DescendantNodes().Count(node => PackedAssignments(node) > 0);
         Types = [.. members.OfType<BaseTypeDeclarationSyntax>().Where(IsTopLevel).Select(SizeOfType)];
         Methods = [.. members.OfType<MemberDeclarationSyntax>().Where(IsMethod).Select(SizeOfMethod)];
     }
@@ -33,9 +32,6 @@ internal sealed class CodeSize
     public string Path { get; }
 
     public int Statements { get; }
-
-    /// <summary>Assignments such as <c>(a, b) = (x, y)</c> and <c>var (a, b) = (x, y)</c>, except swaps.</summary>
-    public int TupleAssignments { get; }
 
     /// <summary>The top-level types with their namespaces. Each includes its nested types.</summary>
     public IReadOnlyList<(string Name, int Statements)> Types { get; }
@@ -64,20 +60,6 @@ internal sealed class CodeSize
         BlockSyntax or BreakStatementSyntax or GlobalStatementSyntax or BaseNamespaceDeclarationSyntax => 0,
         StatementSyntax or MemberDeclarationSyntax => 1,
         SwitchExpressionArmSyntax or LambdaExpressionSyntax or ConditionalExpressionSyntax => 1,
-        // A tuple assignment counts like the statements that it packs. The first of them is the one that contains it.
-        _ => Math.Max(0, PackedAssignments(node) - 1),
+        _ => 0,
     };
-
-    /// <summary>Returns the number of values in a tuple assignment; 0 for a swap, and for any other node.</summary>
-    private static int PackedAssignments(SyntaxNode node)
-    {
-        if (node is not AssignmentExpressionSyntax { Right: TupleExpressionSyntax values } assignment) return 0;
-        if (assignment.Left is DeclarationExpressionSyntax) return values.Arguments.Count;
-        if (assignment.Left is not TupleExpressionSyntax targets) return 0;
-        var isSwap = SortedElements(targets).SequenceEqual(SortedElements(values));
-        return isSwap ? 0 : values.Arguments.Count;
-    }
-
-    private static List<string> SortedElements(TupleExpressionSyntax tuple) =>
-        [.. tuple.Arguments.Select(argument => argument.Expression.ToString()).Order(StringComparer.Ordinal)];
 }

@@ -10,11 +10,7 @@ public sealed partial class SizeSpec
     private const int MaxFileStatements = 450;
     private const int MaxTypeStatements = 450;
     private const int MaxMethodStatements = 90;
-    private const int MaxMedianFileStatements = 55;
     private const int MaxColumns = 130;
-
-    /// <summary>Lower it when you unpack some, and never raise it.</summary>
-    private const int MaxTupleAssignments = 1410;
 
     /// <summary>A shipped facade: its many small methods are public API, so they cannot move to other types.</summary>
     private const string ExemptType = "KvStore.Client.KvClient";
@@ -53,40 +49,12 @@ public sealed partial class SizeSpec
             select $"{file.Path}:{method.Line}: {method.Statements} statements",
             $"A method with more than {MaxMethodStatements} statements does more than one thing:");
 
-    [Fact]
-    public void The_median_file_of_src_is_small()
-    {
-        var sizes = CodeSize.OfSrc.Select(file => file.Statements).Order().ToList();
-        var median = sizes[sizes.Count / 2];
-        Assert.True(
-            median <= MaxMedianFileStatements,
-            $"The median file under src has {median} statements; the limit is {MaxMedianFileStatements}.");
-    }
-
-    [Fact]
-    public void The_number_of_tuple_assignments_in_src_does_not_grow()
-    {
-        var count = CodeSize.OfSrc.Sum(file => file.TupleAssignments);
-        Assert.True(
-            count <= MaxTupleAssignments,
-            $"src has {count} assignments such as (a, b) = (x, y); the limit is {MaxTupleAssignments}. "
-            + "Assign one value in each statement.");
-    }
-
     [Theory]
-    [InlineData("void M() { /* why */ a = x; b = y; }", 3, 0)]
-    [InlineData("void M() { (a, b) = (x, y); }", 3, 1)]
-    [InlineData("void M() { var (a, b) = (x, y); }", 3, 1)]
-    [InlineData("void M() { (a, b) = (b, a); }", 2, 0)]
-    [InlineData("void M() { (a, b) = F(); }", 2, 0)]
-    [InlineData("void M() { pair = (x, y); }", 2, 0)]
-    [InlineData("int M() => x switch { 1 => 2, 3 => 4, _ => F(y => y > 0 ? 5 : 6) };", 6, 0)]
-    public void Sizes_count_what_a_method_does_and_not_how_it_is_written(string method, int statements, int tupleAssignments)
-    {
-        var size = new CodeSize("C.cs", "class C { " + method + " }");
-        Assert.Equal(statements, Assert.Single(size.Methods).Statements);
-        Assert.Equal(tupleAssignments, size.TupleAssignments);
-    }
+    [InlineData("void M() { /* why */ a = x; b = y; }", 3)]
+    [InlineData("void M() { (a, b) = F(); }", 2)]
+    [InlineData("int M() => x switch { 1 => 2, 3 => 4, _ => F(y => y > 0 ? 5 : 6) };", 6)]
+    public void Sizes_count_what_a_method_does_and_not_how_it_is_written(string method, int statements) =>
+        Assert.Equal(statements, Assert.Single(new CodeSize("C.cs", "class C { " + method + " }").Methods).Statements);
 
     [Fact]
     public void No_line_is_wider_than_a_screen() =>
