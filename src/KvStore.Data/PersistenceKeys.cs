@@ -5,7 +5,7 @@ namespace KvStore.Data;
 
 /// <summary>
 /// The keys of the journal and the snapshots in a node's engine. They all start with <see cref="DataKeys.Journal"/>, so they are
-/// not part of any partition, hash tree or stream. docs/internals/formats/journal.md specifies the format.
+/// not part of any partition, hash tree or stream. docs/internals/formats/node-data.md#the-nodes-journal specifies the format.
 /// <para>Invariant: the events and the snapshots of one persistence id each form one range, ordered by sequence number.</para>
 /// </summary>
 internal static class PersistenceKeys

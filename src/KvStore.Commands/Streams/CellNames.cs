@@ -5,7 +5,7 @@ using KvStore.Core.Objects;
 namespace KvStore.Commands.Streams;
 
 /// <summary>
-/// The names of a stream's cells, as docs/internals/formats/streams.md describes them, and lookups by prefix. The names are
+/// The names of a stream's cells, as docs/internals/formats/objects.md#streams describes them, and lookups by prefix. The names are
 /// persisted.
 /// </summary>
 internal static class CellNames

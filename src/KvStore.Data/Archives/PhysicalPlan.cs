@@ -1,7 +1,7 @@
 namespace KvStore.Data.Archives;
 
 /// <summary>
-/// The plan of a physical restore, which all its nodes read (docs/internals/physical-restore.md). Immutable.
+/// The plan of a physical restore, which all its nodes read (docs/internals/restore.md#physical-restore). Immutable.
 /// <para>Invariant: it leaves no choice to a node, so all restore the same cut, whenever they start.</para>
 /// </summary>
 /// <param name="Source">The absolute path or the URL of the backups.</param>

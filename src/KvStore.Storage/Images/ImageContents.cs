@@ -8,7 +8,7 @@ namespace KvStore.Storage.Images;
 internal readonly record struct ImageTable(int Level, FileNumber Number, long FileSize);
 
 /// <summary>
-/// The key range of an image and its tables (docs/internals/formats/image.md). For any key, a table of an upper level has the
+/// The key range of an image and its tables (docs/internals/formats/engine.md#image). For any key, a table of an upper level has the
 /// newer entries. Immutable.
 /// </summary>
 internal sealed record ImageContents(UserKeyRange Range, IReadOnlyList<ImageTable> Tables)

@@ -3,7 +3,7 @@ using KvStore.Storage.Format;
 
 namespace KvStore.Storage.Manifests;
 
-/// <summary>The header and record framing of a manifest (docs/internals/formats/manifest.md).</summary>
+/// <summary>The header and record framing of a manifest (docs/internals/formats/engine.md#manifest).</summary>
 internal static class ManifestFormat
 {
     internal const int HeaderSize = 32;

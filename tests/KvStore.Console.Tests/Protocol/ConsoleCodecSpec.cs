@@ -2,7 +2,7 @@ using Petabridge.Cmd.Protocol;
 
 namespace Petabridge.Cmd.Tests.Protocol;
 
-/// <summary>The bytes of docs/internals/formats/console.md.</summary>
+/// <summary>The bytes of docs/internals/formats/wire.md#console-protocol.</summary>
 public sealed class ConsoleCodecSpec
 {
     [Theory]

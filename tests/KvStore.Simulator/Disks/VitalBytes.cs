@@ -7,7 +7,7 @@ namespace KvStore.Simulator.Disks;
 
 /// <summary>
 /// Finds the bytes that a stopped node cannot replace. Only their damage justifies a refusal to start. The offsets are those of
-/// docs/internals/formats/sstable.md.
+/// docs/internals/formats/engine.md#sstable.
 /// </summary>
 internal static class VitalBytes
 {

@@ -5,7 +5,7 @@ namespace KvStore.Core.Placement;
 
 /// <summary>
 /// The ring's record of rewinds. In a rewind, an operator lets logs continue without a majority of their
-/// members, so their last batches may be lost. docs/internals/rewinds.md describes what follows. Immutable.
+/// members, so their last batches may be lost. docs/internals/partition-log.md#rewinds describes what follows. Immutable.
 /// </summary>
 internal sealed class LogRewinds : IEquatable<LogRewinds>
 {

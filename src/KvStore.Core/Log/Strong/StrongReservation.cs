@@ -8,7 +8,7 @@ namespace KvStore.Core.Strong;
 
 /// <summary>
 /// A prepared part of a transaction in a strong bucket. All those of a partition share one row, so that finding them needs no
-/// scan. docs/internals/strong-transactions.md has the grammar. Immutable.
+/// scan. docs/internals/transactions.md#strong-buckets has the grammar. Immutable.
 /// </summary>
 /// <param name="Transaction">The transaction.</param>
 /// <param name="Round">The round of the step that has prepared it.</param>
