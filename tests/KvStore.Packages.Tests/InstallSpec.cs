@@ -27,7 +27,7 @@ public sealed class InstallSpec : IDisposable
     public async Task It_installs_upgrades_works_without_the_clone_and_says_how_to_uninstall()
     {
         await Does($"git clone --quiet 'file://{FreshUser.Repository}' clone");
-        var first = await Does($"cd clone && {Readme.FirstCommand}");
+        var first = await Does($"cd clone && {Readme.InstallCommand}");
         Assert.Matches(@"(?m)^  export PATH=.*/\.local/bin:\$PATH$", first);
         Assert.DoesNotContain(" url=", await Description(), StringComparison.Ordinal);
         await Does(AdviceIn(first, "dotnet nuget add source"));

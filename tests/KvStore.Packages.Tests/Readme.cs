@@ -15,8 +15,9 @@ internal static partial class Readme
 
     private static readonly string Install = File.ReadAllText(Path.Combine(FreshUser.Repository, "docs", "start", "install.md"));
 
-    /// <summary>The first command line that the README shows.</summary>
-    public static string FirstCommand => Text.Split('\n').First(line => line.StartsWith("$ ", StringComparison.Ordinal))[2..];
+    /// <summary>The README's command line that installs kv.</summary>
+    public static string InstallCommand =>
+        Text.Split('\n').Single(line => line.StartsWith("$ ./kv install", StringComparison.Ordinal))[2..];
 
     /// <summary>Returns the command lines of the block that contains the given one.</summary>
     public static IReadOnlyList<string> Commands(string one) =>
