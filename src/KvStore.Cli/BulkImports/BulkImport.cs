@@ -12,7 +12,8 @@ using KvStore.Data.Backups;
 namespace KvStore.Cli.BulkImports;
 
 /// <summary>
-/// Makes a backup that has the keys of a file, from the backup of an empty cluster (docs/internals/export-and-import.md#bulk-import).
+/// Makes a backup that has the keys of a file, from the backup of an empty cluster
+/// (docs/internals/export-and-import.md#bulk-import).
 /// <para>Invariants: (1) the new backup exists only once it is complete, and no other backup changes; (2) every primary has all
 /// imported keys of its partition, because its watermarks cover their dots. It would take a missing key for a reaped one.</para>
 /// </summary>

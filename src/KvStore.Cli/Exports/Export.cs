@@ -7,8 +7,8 @@ using KvStore.Core.Placement;
 namespace KvStore.Cli.Exports;
 
 /// <summary>
-/// Writes the contents of each key (docs/internals/export-and-import.md#export). It takes them from pages of states where it can. Otherwise it
-/// lists the bucket in token order, and reads each key. Ring changes affect neither order.
+/// Writes the contents of each key (docs/internals/export-and-import.md#export). It takes them from pages of states where it can.
+/// Otherwise it lists the bucket in token order, and reads each key. Ring changes affect neither order.
 /// </summary>
 internal sealed class Export(
     ClusterReader cluster, IReadOnlyList<BucketDefinition> buckets, IExportOutput output, ProgressLine progress)

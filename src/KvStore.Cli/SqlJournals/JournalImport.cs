@@ -5,7 +5,8 @@ using KvStore.Core.SortedRows;
 namespace KvStore.Cli.SqlJournals;
 
 /// <summary>
-/// One run of kv journal import, which makes the journal equal to the source. docs/internals/event-journal.md#migration-from-and-to-sql explains it.
+/// One run of kv journal import, which makes the journal equal to the source.
+/// docs/internals/event-journal.md#migration-from-and-to-sql explains it.
 /// <para>Invariants: (1) applications cannot open the journal until a run has finished it; (2) an event up to the marker's
 /// position is stored and indexed, or is above its id's head; (3) an event is stored before it is indexed.</para>
 /// </summary>

@@ -5,8 +5,8 @@ using KvStore.Core.Objects;
 namespace KvStore.Commands.Streams;
 
 /// <summary>
-/// The names of a stream's cells, as docs/internals/formats/objects.md#streams describes them, and lookups by prefix. The names are
-/// persisted.
+/// The names of a stream's cells, as docs/internals/formats/objects.md#streams describes them, and lookups by prefix. The names
+/// are persisted.
 /// </summary>
 internal static class CellNames
 {

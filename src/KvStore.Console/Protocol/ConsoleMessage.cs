@@ -1,6 +1,8 @@
 namespace Petabridge.Cmd.Protocol;
 
-/// <summary>The messages between a console client and a host; docs/internals/formats/wire.md#console-protocol has the grammar.</summary>
+/// <summary>
+/// The messages between a console client and a host; docs/internals/formats/wire.md#console-protocol has the grammar.
+/// </summary>
 internal abstract record ConsoleMessage
 {
     private ConsoleMessage()

@@ -4,8 +4,8 @@ using KvStore.Storage.Format;
 namespace KvStore.Storage.CommitLog;
 
 /// <summary>
-/// The format of a commit log segment (docs/internals/formats/engine.md#commit-log). A record's checksum covers its segment number and
-/// offset, so neither a stale record in a recycled segment nor a record copied from elsewhere is accepted.
+/// The format of a commit log segment (docs/internals/formats/engine.md#commit-log). A record's checksum covers its segment
+/// number and offset, so neither a stale record in a recycled segment nor a record copied from elsewhere is accepted.
 /// </summary>
 internal static class CommitLogFormat
 {

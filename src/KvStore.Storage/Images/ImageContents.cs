@@ -8,8 +8,8 @@ namespace KvStore.Storage.Images;
 internal readonly record struct ImageTable(int Level, FileNumber Number, long FileSize);
 
 /// <summary>
-/// The key range of an image and its tables (docs/internals/formats/engine.md#image). For any key, a table of an upper level has the
-/// newer entries. Immutable.
+/// The key range of an image and its tables (docs/internals/formats/engine.md#image). For any key, a table of an upper level has
+/// the newer entries. Immutable.
 /// </summary>
 internal sealed record ImageContents(UserKeyRange Range, IReadOnlyList<ImageTable> Tables)
 {

@@ -6,8 +6,9 @@ using KvStore.Storage.Vfs;
 namespace KvStore.Storage.Images;
 
 /// <summary>
-/// Presents table files as the byte stream of an image (docs/internals/formats/engine.md#image), which a <see cref="RangeImport"/>
-/// accepts. It needs no open store. The files must exist until it is disposed. Calls block on the disk. Not thread-safe.
+/// Presents table files as the byte stream of an image (docs/internals/formats/engine.md#image), which a
+/// <see cref="RangeImport"/> accepts. It needs no open store. The files must exist until it is disposed. Calls block on the disk.
+/// Not thread-safe.
 /// <para>Invariant: the bytes of a table pass unchanged, so the receiver's check covers the source's disk too.</para>
 /// </summary>
 internal sealed class ImageStream : IDisposable

@@ -1,7 +1,8 @@
 namespace KvStore.Storage.Tables;
 
 /// <summary>
-/// The constants of the SSTable format (docs/internals/formats/engine.md#sstable). Never change one without a new <see cref="Version"/>.
+/// The constants of the SSTable format (docs/internals/formats/engine.md#sstable). Never change one without a new
+/// <see cref="Version"/>.
 /// </summary>
 internal static class TableFormat
 {

@@ -3,7 +3,9 @@ using KvStore.Wire;
 
 namespace KvStore.Upgrade.Rings;
 
-/// <summary>An event or snapshot of the ring's journal (docs/internals/formats/node-data.md#the-nodes-journal). Immutable.</summary>
+/// <summary>
+/// An event or snapshot of the ring's journal (docs/internals/formats/node-data.md#the-nodes-journal). Immutable.
+/// </summary>
 /// <param name="Header">The bytes before the payload.</param>
 /// <param name="Manifest">The kind of record.</param>
 /// <param name="Payload">The encoded ring or vote.</param>

@@ -7,7 +7,8 @@ using KvStore.Core.Transactions;
 namespace KvStore.Core.Decisions;
 
 /// <summary>
-/// The decisions of the transactions across partitions that one log decides: docs/internals/transactions.md#decisions. Valid within one call.
+/// The decisions of the transactions across partitions that one log decides: docs/internals/transactions.md#decisions. Valid
+/// within one call.
 /// <para>Invariants: (1) a decision is written once; (2) time only closes a period, and deletes nothing; (3) a forgotten
 /// decision is reported as expired, never as aborted.</para>
 /// </summary>
