@@ -67,15 +67,21 @@ public sealed class ClientActorSpec : TestKit, IAsyncLifetime
         Assert.Contains("The write may have been applied", result.Problem, StringComparison.Ordinal);
     }
 
+    /// <summary>A slow connection changes the order of the nodes, so <see cref="RequestRunSpec"/> checks that.</summary>
     [Fact]
-    public async Task A_busy_node_is_asked_again_after_the_others()
+    public async Task A_busy_node_is_asked_again()
     {
-        var (ring, client) = Connected();
-        var order = ring.PreferenceList(Rings.SomeKey, 3).Primaries;
-        NodeOf(order[0]).Answer = message => new ClientProtocol.Busy(((ClientProtocol.Put)message).Request);
-        NodeOf(order[1]).Answer = Stored;
+        var (_, client) = Connected();
+        foreach (var node in _nodes)
+        {
+            node.Answer = message =>
+                node.Asked.Count > 1 ? Stored(message) : new ClientProtocol.Busy(((ClientProtocol.Put)message).Request);
+        }
 
-        Assert.Equal(WriteStatus.Done, (await Write(client)).Status);
+        var result = await Write(client);
+
+        Assert.Equal(WriteStatus.Done, result.Status);
+        Assert.Single(_nodes, node => node.Asked.Count == 2);
     }
 
     [Fact]

@@ -141,6 +141,19 @@ public sealed class RequestRunSpec
     }
 
     [Fact]
+    public void A_busy_node_is_asked_again_after_the_others()
+    {
+        var run = Started();
+
+        foreach (var (busy, next) in new[] { (One, Two), (Two, Three), (Three, One) })
+        {
+            run.OnReply(BusyAnswer, busy, run.DueAt - At(99), _effects);
+            run.OnDue(run.DueAt, _effects);
+            Assert.Equal([next], Asked());
+        }
+    }
+
+    [Fact]
     public void A_request_ends_by_its_deadline_whatever_is_in_flight()
     {
         var run = Started(deadline: 250);

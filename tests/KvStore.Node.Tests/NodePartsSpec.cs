@@ -1,9 +1,13 @@
+using System.Reflection;
 using Akka.Actor;
 using Akka.Event;
 using Akka.Pattern;
+using Akka.Persistence.Journal;
+using Akka.Persistence.Snapshot;
 using KvStore.Core.Buckets;
 using KvStore.Core.Coordination;
 using KvStore.Core.Identity;
+using KvStore.Node.Persistence;
 using KvStore.Node.RingOwner;
 using KvStore.Node.Settings;
 using KvStore.Storage.Vfs;
@@ -75,13 +79,28 @@ public sealed class NodePartsSpec() : ActorSpec(TestNodes.ConfigOf(Configuration
         FishForMessage<Warning>(warning => warning.ToString().Contains("is trusted as a node", StringComparison.Ordinal), Soon);
     }
 
-    [Fact]
-    public void The_journal_and_the_snapshots_wait_for_a_slow_disk()
+    /// <summary>A breaker measures real time, so the test asks the running plugin for its limit instead of waiting.</summary>
+    [Theory]
+    [InlineData(EngineJournal.PluginId, typeof(AsyncWriteJournal))]
+    [InlineData(EngineSnapshotStore.PluginId, typeof(SnapshotStore))]
+    public async Task The_running_journal_and_snapshot_store_wait_over_a_minute_for_a_slow_disk(string pluginId, Type baseType)
     {
-        foreach (var plugin in new[] { "journal", "snapshot-store" })
-            Assert.Equal(
-                TimeSpan.FromMinutes(5),
-                ConfigurationFiles.Reference.GetTimeSpan($"akka.persistence.{plugin}.kv.circuit-breaker.call-timeout"));
+        const BindingFlags hidden = BindingFlags.Instance | BindingFlags.NonPublic;
+        var system = TestNodes.NewSystem("kv", TestNodes.ConfigOf(TestNodes.Alone));
+        try
+        {
+            await TestNodes.Start(system);
+            var plugin = (ActorRefWithCell)await system.ActorSelection($"/system/{pluginId}").ResolveOne(Soon);
+            var actor = typeof(ActorCell).GetProperty("Actor", hidden)!.GetValue(plugin.Underlying);
+            var field = Assert.Single(baseType.GetFields(hidden), field => field.FieldType == typeof(CircuitBreaker));
+            var limit = ((CircuitBreaker)field.GetValue(actor)!).CallTimeout;
+
+            Assert.True(limit > TimeSpan.FromMinutes(1), $"{pluginId} gives up after {limit}.");
+        }
+        finally
+        {
+            await system.Terminate();
+        }
     }
 
     private static RingCommands.ChangeBucket Create(string name) =>
