@@ -33,7 +33,10 @@ internal sealed class NodeExit(
             if (failure.GetBaseException() is OutOfMemoryException)
                 return "This node has run out of memory, and stops. Unacknowledged writes may be lost. "
                     + "Give it more memory, raise kv-store.limits.memory-bytes if that is set, and start it again.";
-            return KvSupervision.IsLostDisk(failure)
+
+            // A store that a bug has stopped refuses writes as it does after a failed sync.
+            var isDiskFailure = KvSupervision.IsLostDisk(failure) && !KvSupervision.IsViolation(failure.GetBaseException());
+            return isDiskFailure
                 ? "The disk has failed a write. This node stops. Unacknowledged writes may be lost. "
                     + "Check the disk, then start the node again."
                 : "A bug in KvStore: this node stops before it does harm. Start it again, and report the text above.";

@@ -161,6 +161,9 @@ public sealed record EngineOptions
     /// </summary>
     internal Action? OnDamage { get; init; }
 
+    /// <summary>Called once if a broken invariant has stopped the store, on any thread and possibly under a lock.</summary>
+    internal Action<Exception>? OnBug { get; init; }
+
     /// <summary>
     /// Called with the file and offset from which recovery discards the log as unfinished. An opening may fail after that, and
     /// the next one then finds nothing to discard.

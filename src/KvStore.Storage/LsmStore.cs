@@ -10,6 +10,7 @@ using KvStore.Storage.Manifests;
 using KvStore.Storage.Memory;
 using KvStore.Storage.Repairs;
 using KvStore.Storage.Retention;
+using KvStore.Storage.Scheduling;
 using KvStore.Storage.Tables;
 
 namespace KvStore.Storage;
@@ -23,6 +24,8 @@ namespace KvStore.Storage;
 /// 2. After any crash the store holds an in-order prefix of its writes, including every durable one. A batch is atomic.
 /// 3. Corruption on disk throws <see cref="CorruptionException"/>; it never yields a wrong value or a missing key.
 /// 4. After a failed sync the store accepts no write until it is reopened (<see cref="StoreFailedException"/>).</para>
+/// <para>No single place can assert them. <c>ModelSpec</c> checks 1, <c>CrashPointSpec</c> 2, <c>BitFlipSpec</c> 3 and
+/// <c>FaultSpec</c> 4.</para>
 /// </summary>
 public sealed class LsmStore : IDisposable
 {
@@ -49,7 +52,7 @@ public sealed class LsmStore : IDisposable
         _space = new DiskSpace(context);
         _log = new LogSegments(context, _catalog, _space, recovery.KeptLogs);
         (List<MemTable> full, MemTable active) = recovery.Divide(_log.Current.Number);
-        _views = new StoreViews(_catalog, full, active);
+        _views = new StoreViews(context, _catalog, full, active);
         _admission = new WriteAdmission(context, _log, _views, _space);
         _commits = new CommitQueue(context, _log, _views, _admission, recovery.LastSequence);
         _background = new BackgroundWork(context, _catalog, _views, _log, _commits, _admission, _space);
@@ -64,6 +67,7 @@ public sealed class LsmStore : IDisposable
         _admission.Schedule = _background.Schedule;
         _space.Regained = _background.Look;
         _space.UnflushedBytes = UnflushedBytes;
+        context.Health.OnBug = OnBug;
     }
 
     /// <summary>The number of the newest write that reads see.</summary>
@@ -292,6 +296,11 @@ public sealed class LsmStore : IDisposable
                 values[i] = sink.Value;
             }
         }
+        catch (InvariantViolationException bug)
+        {
+            _context.Health.Fail(bug);
+            throw;
+        }
         finally
         {
             view.Release();
@@ -316,8 +325,10 @@ public sealed class LsmStore : IDisposable
                 Reclaimer = _deadRanges,
             };
         }
-        catch
+        catch (Exception e)
         {
+            if (e is InvariantViolationException bug)
+                _context.Health.Fail(bug);
             view.Release();
             throw;
         }
@@ -537,6 +548,13 @@ public sealed class LsmStore : IDisposable
         }
     }
 
+    private void OnBug(Exception bug)
+    {
+        // The thread that found it may hold a lock under which the gate must not be taken.
+        _context.Enqueue(JobLane.Commit, _commits.NotifyWaitersIfFailed);
+        _context.Options.OnBug?.Invoke(bug);
+    }
+
     private long UnflushedBytes()
     {
         lock (_context.Gate)
@@ -609,6 +627,11 @@ public sealed class LsmStore : IDisposable
             SequenceNumber sequence = snapshot?.Sequence ?? _commits.Visible;
             snapshot?.RequireReadable(key);
             return PointReader.Get(_context.TableCache, view, key, sequence, cachedOnly, ref sink);
+        }
+        catch (InvariantViolationException bug)
+        {
+            _context.Health.Fail(bug);
+            throw;
         }
         finally
         {

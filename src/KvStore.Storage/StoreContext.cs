@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using KvStore.Storage.Format;
 using KvStore.Storage.Memory;
 using KvStore.Storage.Repairs;
@@ -9,7 +10,8 @@ using KvStore.Storage.Vfs;
 namespace KvStore.Storage;
 
 /// <summary>The components that all parts of an open store share. The references never change after creation.</summary>
-internal sealed class StoreContext(string directory, EngineOptions options, IEngineScheduler scheduler) : IDisposable
+internal sealed class StoreContext(string directory, EngineOptions options, IEngineScheduler scheduler, StoreHealth health)
+    : IDisposable
 {
     internal string Directory { get; } = directory;
 
@@ -25,7 +27,7 @@ internal sealed class StoreContext(string directory, EngineOptions options, IEng
     /// </summary>
     internal object Gate { get; } = new();
 
-    internal StoreHealth Health { get; } = new();
+    internal StoreHealth Health { get; } = health;
 
     internal DamagedTables Damage { get; } = new(options.OnDamage);
 
@@ -38,7 +40,7 @@ internal sealed class StoreContext(string directory, EngineOptions options, IEng
     internal ArenaPool Arenas { get; } = NewPool(options);
 
     internal BlockCache? Blocks { get; } = options.BlockCacheBytes > 0
-        ? new BlockCache(options.BlockCacheBytes, options.BlockSize) : null;
+        ? new BlockCache(options.BlockCacheBytes, options.BlockSize, health) : null;
 
     internal TableCache TableCache { get; private set; } = null!;
 
@@ -73,10 +75,23 @@ internal sealed class StoreContext(string directory, EngineOptions options, IEng
 
     internal string PathOf(string name) => $"{Directory}/{name}";
 
+    /// <summary>Asserts that the calling thread holds the <see cref="Gate"/>.</summary>
+    internal void CheckGate([CallerMemberName] string caller = "")
+    {
+        if (!Monitor.IsEntered(Gate))
+            Health.Check(false, $"{caller} is called under the store's gate.");
+    }
+
+    /// <summary>Schedules a job with <see cref="StoreHealth.Guard"/>.</summary>
+    internal void Enqueue(JobLane lane, Action job) => Scheduler.Enqueue(lane, Health.Guard(job));
+
+    /// <inheritdoc cref="Enqueue"/>
+    internal void After(TimeSpan delay, JobLane lane, Action job) => Scheduler.After(delay, lane, Health.Guard(job));
+
     internal static StoreContext Create(string directory, EngineOptions options)
     {
         IEngineScheduler scheduler = options.Scheduler?.Invoke() ?? new ThreadedScheduler(options.CompactionThreads);
-        var context = new StoreContext(directory, options, scheduler);
+        var context = new StoreContext(directory, options, scheduler, new StoreHealth());
         context.TableCache = new TableCache(context.Files, directory, options, context.Blocks)
         {
             Damage = options.OnDamage is null ? null : context.Damage,

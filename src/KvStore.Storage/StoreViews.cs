@@ -9,20 +9,24 @@ namespace KvStore.Storage;
 /// </summary>
 internal sealed class StoreViews
 {
+    private readonly StoreContext _context;
     private readonly TableCatalog _catalog;
     private readonly List<MemTable> _immutables;
     private ReadView? _view;
     private int _published;
 
+    /// <param name="context">The store.</param>
     /// <param name="catalog">Supplies the tables.</param>
     /// <param name="immutables">Full memtables, oldest first.</param>
     /// <param name="active">The memtable that takes writes.</param>
-    internal StoreViews(TableCatalog catalog, List<MemTable> immutables, MemTable active)
+    internal StoreViews(StoreContext context, TableCatalog catalog, List<MemTable> immutables, MemTable active)
     {
+        _context = context;
         _catalog = catalog;
         _immutables = immutables;
         Active = active;
-        Publish();
+        lock (context.Gate)
+            Publish();
     }
 
     internal MemTable Active { get; private set; }
@@ -60,6 +64,7 @@ internal sealed class StoreViews
 
     internal void Rotate(MemTable next)
     {
+        _context.CheckGate();
         _immutables.Add(Active);
         Active = next;
         Publish();
@@ -72,6 +77,7 @@ internal sealed class StoreViews
 
     internal void DropOldest()
     {
+        _context.CheckGate();
         MemTable flushed = _immutables[0];
         _immutables.RemoveAt(0);
         Publish();
@@ -81,6 +87,7 @@ internal sealed class StoreViews
     /// <summary>Publishes a view of the current state for later reads.</summary>
     internal void Publish()
     {
+        _context.CheckGate();
         MemTable[] newestFirst = [.. Enumerable.Reverse(_immutables)];
         Active.Hold();
         foreach (MemTable table in newestFirst)
@@ -95,6 +102,7 @@ internal sealed class StoreViews
     /// <summary>Stops handing out views. Those already held stay valid until they are released.</summary>
     internal void Close()
     {
+        _context.CheckGate();
         ReadView? last = _view;
         Volatile.Write(ref _view, null);
         last?.Release();

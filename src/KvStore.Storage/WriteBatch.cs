@@ -83,6 +83,8 @@ public sealed class WriteBatch
     /// <summary>Removes the operations that were added since it had this size. REQUIRES: none of them is deferred.</summary>
     internal void Truncate(int count, int bytes)
     {
+        bool cutsDeferred = _deferred is [.., var last] && last.Index + last.Count > count;
+        Invariant.Check(!cutsDeferred, "A deferred part is not removed from its batch.");
         Count = count;
         _length = bytes;
     }

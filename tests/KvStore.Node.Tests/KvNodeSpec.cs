@@ -1,7 +1,12 @@
+using System.Reflection;
 using Akka.Actor;
 using KvStore.Core.Calls;
 using KvStore.Core.Causality;
 using KvStore.Core.Identity;
+using KvStore.Node.Actors;
+using KvStore.Node.Disk;
+using KvStore.Storage;
+using KvStore.Storage.Vfs;
 using KvStore.Wire;
 
 namespace KvStore.Node.Tests;
@@ -44,12 +49,46 @@ public sealed class KvNodeSpec() : ActorSpec(TestNodes.ConfigOf(TestNodes.Alone)
     }
 
     [Fact]
-    public async Task Each_request_has_a_child_actor_of_its_own_that_ends_with_it()
+    public async Task A_write_runs_in_a_child_of_a_coordinator_that_stops_after_the_reply()
+    {
+        var files = new FaultyFileSystem(new MemoryFileSystem());
+        using var disk = new ManualResetEventSlim();
+        var node = await TestNodes.Start(Sys, files: files);
+        await AwaitAssertAsync(() => Assert.Empty(Children()));
+
+        // The write cannot end before its sync, so its actor stays until the test has seen it.
+        files.Plan = call =>
+        {
+            if (call.Operation == FileOperation.Sync) disk.Wait(HangGuard.Timeout);
+            return Fault.None;
+        };
+        node.Coordinator.Tell(new ClientProtocol.Put(new RequestId(1, 1), Fruit, "apple"u8.ToArray(), Budget), TestActor);
+        IActorRef child = ActorRefs.Nobody;
+        await AwaitAssertAsync(() => child = Assert.Single(Children()));
+        var watcher = CreateTestProbe();
+        watcher.Watch(child);
+        files.Plan = null;
+        disk.Set();
+
+        Assert.Equal(RequestResult.Done, ExpectMsg<ClientProtocol.PutDone>().Result);
+        watcher.ExpectTerminated(child);
+
+        IEnumerable<IActorRef> Children() => node.Coordinators.Actors.SelectMany(actor => ((ActorRefWithCell)actor).Children);
+    }
+
+    [Fact]
+    public async Task A_broken_invariant_of_the_engine_stops_the_node_as_a_bug_although_its_caller_catches_it()
     {
         var node = await Start(init: true);
-        Put(node, 1, "apple");
-        Get(node, 2);
-        await AwaitAssertAsync(() => Assert.Empty(((ActorRefWithCell)node.Coordinator).Children));
+        var store = NodeDisk.Get(Sys).Store;
+
+        // No public call breaks an invariant, and the engine shows its internals only to its own tests.
+        var images = typeof(LsmStore).GetProperty("Images", BindingFlags.Instance | BindingFlags.NonPublic)!.GetValue(store)!;
+        var close = images.GetType().GetMethod("Close", BindingFlags.Instance | BindingFlags.NonPublic)!;
+        var bug = Assert.Throws<TargetInvocationException>(() => close.Invoke(images, null)).InnerException!;
+
+        Assert.True(KvSupervision.IsInvariantFailure(bug));
+        Assert.StartsWith("A bug in KvStore", await node.Stopped.WaitAsync(HangGuard.Timeout), StringComparison.Ordinal);
     }
 
     private Task<KvNode> Start(bool init) => TestNodes.Start(Sys, init);

@@ -1,7 +1,12 @@
 using System.Diagnostics.CodeAnalysis;
 using System.Runtime.CompilerServices;
 
+// The storage engine references no project, so it compiles this file too. Its copy has a namespace that only the engine imports.
+#if !STORAGE
 namespace KvStore.Core;
+#else
+namespace KvStore.Storage.Invariants;
+#endif
 
 /// <summary>
 /// Assertions that stay enabled in production. A failure is a bug in KvStore: it throws

@@ -17,6 +17,7 @@ namespace KvStore.Storage.CommitLog;
 ///    sync that started after its last record has completed.
 /// 3. A segment is not closed, deleted or recycled while it is being synced.
 /// 4. Segment numbers increase in the order in which the segments are written.</para>
+/// <para>Invariant 1 shows only after a crash, so it is not asserted. <c>CrashPointSpec</c> checks it.</para>
 /// </summary>
 internal sealed class LogSegments : IDisposable
 {
@@ -28,6 +29,9 @@ internal sealed class LogSegments : IDisposable
     private readonly List<SegmentWriter> _older = [];
     private readonly List<FileNumber> _recovered;
     private readonly Queue<FileNumber> _retired = new();
+
+    /// <summary>The segments of the latest sync, which may have ended.</summary>
+    private SegmentWriter[] _lastSync = [];
     private SegmentWriter? _spare;
     private bool _preparing;
     private bool _vouchesLater;
@@ -73,7 +77,9 @@ internal sealed class LogSegments : IDisposable
     /// <exception cref="DiskFullException">Nothing changed.</exception>
     internal void Rotate()
     {
+        _context.CheckGate();
         SegmentWriter next = _spare ?? NewSegment();
+        _context.Health.Check(next.Number.Value > Current.Number.Value, "Segment numbers rise in the order of writing.");
         _spare = null;
         try
         {
@@ -92,14 +98,25 @@ internal sealed class LogSegments : IDisposable
     /// <summary>Returns the segments to sync, in order. The caller passes them to <see cref="Synced"/> afterwards.</summary>
     internal SegmentWriter[] ToSync(bool olderOnly)
     {
+        _context.CheckGate();
+        bool omitsUnsynced = _durableOlder > 0 && !_older[_durableOlder - 1].IsDurable;
+        _context.Health.Check(!omitsUnsynced, "Segments become durable in order.");
         if (!olderOnly && !OlderNeedSync)
-            return [Current];
-        IEnumerable<SegmentWriter> older = _older.Skip(_durableOlder);
-        return olderOnly ? [.. older] : [.. older, Current];
+        {
+            _lastSync = [Current];
+        }
+        else
+        {
+            IEnumerable<SegmentWriter> older = _older.Skip(_durableOlder);
+            _lastSync = olderOnly ? [.. older] : [.. older, Current];
+        }
+
+        return _lastSync;
     }
 
     internal void Synced(SegmentWriter[] segments)
     {
+        _context.Health.Check(segments == _lastSync, "The sync that ends is the latest one.");
         foreach (SegmentWriter segment in segments)
         {
             // A segment that was still current when its sync started may have later records that the sync did not cover.
@@ -112,18 +129,21 @@ internal sealed class LogSegments : IDisposable
         if (_vouchesLater || _context.Closing)
             return;
         _vouchesLater = true;
-        _context.Scheduler.After(VouchAfter, JobLane.Commit, Vouch);
+        _context.After(VouchAfter, JobLane.Commit, Vouch);
     }
 
     /// <summary>Retires the segments below this number, whose entries are in tables, unless a sync is using them.</summary>
     internal void Retire(FileNumber firstNeeded, bool syncing)
     {
+        _context.CheckGate();
         foreach (FileNumber number in _recovered.FindAll(number => number.Value < firstNeeded.Value))
             _retired.Enqueue(number);
         _recovered.RemoveAll(number => number.Value < firstNeeded.Value);
         // No sync uses a segment that is already durable.
         while ((!syncing || _durableOlder > 0) && _older.Count > 0 && _older[0].Number.Value < firstNeeded.Value)
         {
+            bool isBeingSynced = syncing && Array.IndexOf(_lastSync, _older[0]) >= 0;
+            _context.Health.Check(!isBeingSynced, "A segment is not closed while it is being synced.");
             _older[0].Dispose();
             _retired.Enqueue(_older[0].Number);
             _older.RemoveAt(0);
@@ -136,10 +156,11 @@ internal sealed class LogSegments : IDisposable
     /// <summary>Schedules a background job that prepares the next segment and deletes unneeded ones.</summary>
     internal void PrepareSpare()
     {
+        _context.CheckGate();
         if (_preparing || _context.Closing)
             return;
         _preparing = true;
-        _context.Scheduler.Enqueue(JobLane.Flush, Prepare);
+        _context.Enqueue(JobLane.Flush, Prepare);
     }
 
     /// <summary>Removes the retired segments, and what recycled ones have kept of them. Runs in the flush lane.</summary>

@@ -14,6 +14,8 @@ namespace KvStore.Storage.CommitLog;
 ///    (operation "ftruncate") is thrown instead, and the store must stop.
 /// 3. The durable offset in a record's header never exceeds the offset up to which the segment had been synced when the record
 ///    was written. The value 1 means only that all earlier segments are durable.</para>
+/// <para>They describe the file, so they are not asserted. <c>KilledWriterSpec</c> checks 1, <c>FaultSpec</c> 2 and
+/// <c>CrashPointSpec</c> 3.</para>
 /// </summary>
 internal sealed class SegmentWriter : IDisposable
 {

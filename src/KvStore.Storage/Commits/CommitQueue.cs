@@ -148,7 +148,7 @@ internal sealed class CommitQueue(
         }
 
         // Outside the gate, on which the woken thread would otherwise spin.
-        context.Scheduler.Enqueue(JobLane.Commit, _job ??= CommitJob);
+        context.Scheduler.Enqueue(JobLane.Commit, _job ??= context.Health.Guard(CommitJob));
         return result;
     }
 
@@ -247,6 +247,7 @@ internal sealed class CommitQueue(
     /// <summary>Whether <see cref="Sync"/> must run a round. REQUIRES: the gate is held.</summary>
     private bool NeedsRound(bool olderOnly)
     {
+        context.CheckGate();
         // The kernel reports a lost page once. A second sync would succeed, although the data is not on the disk.
         if (context.Health.Failure is not null)
             return false;
@@ -350,16 +351,9 @@ internal sealed class CommitQueue(
         return failure;
     }
 
-    /// <summary>Stops the store before it acts on a state that only a bug can cause. REQUIRES: the gate is held.</summary>
-    private void Check(bool holds, string invariant)
-    {
-        if (!holds)
-            throw Fail("an invariant of the write path is broken", new InvalidOperationException(invariant));
-    }
-
     private void Logged(SequenceNumber sequence, int bytes, in WriteOptions options)
     {
-        Check(sequence > _last, "Sequence numbers rise in the order of the log.");
+        context.Health.Check(sequence > _last, "Sequence numbers rise in the order of the log.");
         context.Counters.Writes += (long)(sequence.Value - _last.Value);
         context.Counters.WrittenBytes += bytes;
         _last = sequence;
@@ -378,7 +372,8 @@ internal sealed class CommitQueue(
     private void Publish(ulong safe)
     {
         _safe = Math.Max(_safe, safe);
-        Check(_mustSync <= _durable || _safe < _mustSync.Value, "A write that requested a sync is not visible before it.");
+        bool showsUnsynced = _mustSync > _durable && _safe >= _mustSync.Value;
+        context.Health.Check(!showsUnsynced, "A write that requested a sync is not visible before it.");
 
         // A sync ends before an author has inserted its part. A read would see the rest of that batch without the part.
         Volatile.Write(ref _visible, Math.Min(_safe, _insertions.CompleteThrough));
@@ -414,8 +409,9 @@ internal sealed class CommitQueue(
     /// </summary>
     private void SyncLater()
     {
+        context.CheckGate();
         _syncsLater = true;
-        context.Scheduler.After(context.Options.SyncInterval, JobLane.Commit, () =>
+        context.After(context.Options.SyncInterval, JobLane.Commit, () =>
         {
             // Cleared before the sync. A write that is logged during it is not covered, and must schedule the next one.
             lock (context.Gate)
@@ -456,12 +452,12 @@ internal sealed class CommitQueue(
     private void RunRound(bool olderOnly)
     {
         // The kernel reports a lost page to only one of two concurrent syncs, and the other would acknowledge its writes.
-        Check(!Syncing, "One sync runs at a time.");
-        Syncing = true;
+        context.Health.Check(!Syncing, "One sync runs at a time.");
 
         // Read before the gate is released. A write that is logged during the sync may not be covered by it.
         SequenceNumber upTo = _last;
         SegmentWriter[] segments = log.ToSync(olderOnly);
+        Syncing = true;
         Exception? failure = null;
         Monitor.Exit(context.Gate);
         try
@@ -489,12 +485,17 @@ internal sealed class CommitQueue(
             context.NoteUnsynced();
         }
 
-        if (context.Health.Failure is null)
-            RoundDone(segments, olderOnly ? _durable : upTo);
-
-        // Also after a success, this wakes the threads that wait for the end of the sync, and schedules the due callbacks.
-        NotifyWaitersIfFailed();
-        CallWriters();
+        try
+        {
+            if (context.Health.Failure is null)
+                RoundDone(segments, olderOnly ? _durable : upTo);
+        }
+        finally
+        {
+            // Whatever the outcome, this wakes the threads that wait for the end of the sync, and schedules the due callbacks.
+            NotifyWaitersIfFailed();
+            CallWriters();
+        }
     }
 
     /// <summary>Wakes the writers that are due. REQUIRES: the gate is held; it is released meanwhile.</summary>
@@ -518,6 +519,7 @@ internal sealed class CommitQueue(
     private void RoundDone(SegmentWriter[] segments, SequenceNumber upTo)
     {
         log.Synced(segments);
+        context.Health.Check(upTo <= _last, "Only logged writes become durable.");
         _durable = upTo > _durable ? upTo : _durable;
         Volatile.Write(ref _synced, _durable.Value);
 
@@ -531,10 +533,11 @@ internal sealed class CommitQueue(
     /// <summary>Schedules the background job that syncs the log and invokes callbacks. REQUIRES: the gate is held.</summary>
     private void QueueJob()
     {
+        context.CheckGate();
         if (_jobQueued)
             return;
         _jobQueued = true;
-        context.Scheduler.Enqueue(JobLane.Commit, _job ??= CommitJob);
+        context.Scheduler.Enqueue(JobLane.Commit, _job ??= context.Health.Guard(CommitJob));
     }
 
     private void CommitJob()

@@ -7,11 +7,13 @@ namespace KvStore.Storage.Commits;
 /// <para>Invariants:
 /// 1. Each callback is invoked once, in write order, by one thread at a time.
 /// 2. A wait allocates nothing once the queues have grown to the number of concurrent writes.</para>
+/// <para>Only the order is asserted. <c>NeverBlockingSpec</c> checks the rest.</para>
 /// </summary>
 internal sealed class Completions(StoreContext context)
 {
     private readonly Queue<(SequenceNumber Sequence, Action<WriteCompletion> Callback)> _waiting = new();
     private readonly Queue<(WriteCompletion Completion, Action<WriteCompletion> Callback)> _due = new();
+    private SequenceNumber _newest;
     private bool _calling;
 
     internal bool AnyWaiting => _waiting.Count > 0;
@@ -23,7 +25,12 @@ internal sealed class Completions(StoreContext context)
     /// </summary>
     internal bool IsIdle => _waiting.Count == 0 && _due.Count == 0 && !_calling;
 
-    internal void Add(SequenceNumber sequence, Action<WriteCompletion> callback) => _waiting.Enqueue((sequence, callback));
+    internal void Add(SequenceNumber sequence, Action<WriteCompletion> callback)
+    {
+        context.Health.Check(sequence > _newest, "Callbacks are added in write order, one for each write.");
+        _newest = sequence;
+        _waiting.Enqueue((sequence, callback));
+    }
 
     /// <summary>Marks the callbacks of writes up to this visible sequence number as due.</summary>
     internal void Reached(ulong visible)
@@ -66,7 +73,15 @@ internal sealed class Completions(StoreContext context)
                 }
             }
 
-            next.Callback(next.Completion);
+            try
+            {
+                next.Callback(next.Completion);
+            }
+            catch (InvariantViolationException bug)
+            {
+                // A callback may use the store. The other callbacks are still due, and closing waits for them.
+                context.Health.Fail(bug);
+            }
         }
     }
 

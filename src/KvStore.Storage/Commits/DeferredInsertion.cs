@@ -9,6 +9,7 @@ namespace KvStore.Storage.Commits;
 /// <para>Invariants:
 /// 1. It is inserted once, and never before it is logged.
 /// 2. Inserting never takes the store's gate, so a hung disk does not block the author.</para>
+/// <para>Only that it is logged once is asserted. <c>DeferredInsertionSpec</c> checks the insertions.</para>
 /// </summary>
 /// <param name="records">The operations. They must not change until the batch has completed.</param>
 /// <param name="index">The number of the batch's operations before them.</param>
@@ -59,6 +60,7 @@ internal sealed class DeferredInsertion(WriteBatch records, int index, int offse
     /// <summary>REQUIRES: the gate is held.</summary>
     internal void OnLogged(MemTable table, SequenceNumber batchStart)
     {
+        Invariant.Check(_table is null, "A batch with a deferred part is logged only once.");
         table.Reserve(batchStart + (ulong)index, Count, Bytes);
         BatchStart = batchStart;
         _table = table;

@@ -10,6 +10,7 @@ namespace KvStore.Storage.Commits;
 /// Thread-safe.
 /// <para>Invariant: writes resume only if the recreated reserve leaves room for them, beyond what flushes and running compactions
 /// will take. They would otherwise be refused again at once.</para>
+/// <para>Free space changes at any moment, so this is not asserted. <c>NearlyFullDiskSpec</c> checks it.</para>
 /// </summary>
 internal sealed class DiskSpace(StoreContext context)
 {
@@ -111,7 +112,7 @@ internal sealed class DiskSpace(StoreContext context)
             DropReserve();
         }
 
-        context.Scheduler.After(ResetScan, JobLane.Flush, Look);
+        context.After(ResetScan, JobLane.Flush, Look);
     }
 
     private void Look()
@@ -137,7 +138,7 @@ internal sealed class DiskSpace(StoreContext context)
 
         Regained?.Invoke();
         if (_full)
-            context.Scheduler.After(ResetScan, JobLane.Flush, Look);
+            context.After(ResetScan, JobLane.Flush, Look);
     }
 
     private void MakeReserve()

@@ -19,6 +19,7 @@ internal sealed class WaitingWriters(StoreContext context)
     /// <summary>Registers the calling thread as a waiter. It must then call <see cref="Await"/>, outside the gate.</summary>
     internal void Join(SequenceNumber sequence)
     {
+        context.CheckGate();
         Waiter own = _own ??= new Waiter();
         own.Sequence = sequence;
         own.Called = false;

@@ -94,6 +94,7 @@ internal sealed class WriteAdmission(StoreContext context, LogSegments log, Stor
     /// </summary>
     internal bool TryRotate()
     {
+        context.CheckGate();
         try
         {
             log.Rotate();

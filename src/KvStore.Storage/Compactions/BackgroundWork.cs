@@ -16,6 +16,8 @@ namespace KvStore.Storage.Compactions;
 /// 3. A damaged table is excluded from compactions until it is replaced. They continue around it.
 /// 4. A compaction starts only if the <see cref="SpaceBudget"/> has room for it.
 /// 5. No compaction starts that uses a table of a <see cref="RangeClaim"/>, or that it excludes.</para>
+/// <para>Damage and free space change at any moment, so 3 and 4 are not asserted. <c>RepairSpec</c> and <c>NearlyFullDiskSpec</c>
+/// check them.</para>
 /// </summary>
 internal sealed class BackgroundWork(
     StoreContext context,
@@ -89,6 +91,7 @@ internal sealed class BackgroundWork(
     /// <summary>Starts the work that is due. REQUIRES: the gate is held.</summary>
     internal void Schedule()
     {
+        context.CheckGate();
         // Writers do not wait for the tables from a damaged one on, which no compaction can remove.
         HashSet<FileNumber> damaged = Quarantined;
         admission.Level0Tables = catalog.Current.Levels[0].TakeWhile(table => !damaged.Contains(table.Number)).Count();
@@ -101,7 +104,7 @@ internal sealed class BackgroundWork(
         else if (!_flushing && views.ImmutableCount > 0)
         {
             _flushing = true;
-            context.Scheduler.Enqueue(JobLane.Flush, Flush);
+            context.Enqueue(JobLane.Flush, Flush);
         }
 
         while (!_manual && Running < context.Options.CompactionThreads && Pick(damaged) is { } compaction)
@@ -110,7 +113,7 @@ internal sealed class BackgroundWork(
             if (_claims.Exists(claim => claim.Excludes(compaction, context.Options.Boundaries)))
                 return;
             Begin(compaction);
-            context.Scheduler.Enqueue(JobLane.Compaction, () => Compact(compaction));
+            context.Enqueue(JobLane.Compaction, () => Compact(compaction));
         }
     }
 
@@ -135,6 +138,7 @@ internal sealed class BackgroundWork(
     /// <param name="erases">Whether it ends with <see cref="EraseRemnants"/>.</param>
     internal void RequestFull(bool erases = false)
     {
+        context.CheckGate();
         _erasesAfterFull |= erases;
         _full.Request();
         Schedule();
@@ -143,6 +147,7 @@ internal sealed class BackgroundWork(
     /// <summary>Compacts a range in the background, once the memtables are flushed. REQUIRES: the gate is held.</summary>
     internal void BeginRange(byte[] first, byte[] last)
     {
+        context.CheckGate();
         _range.Begin(NewFullCompaction() with { Range = (first, last) });
         Schedule();
     }
@@ -247,6 +252,7 @@ internal sealed class BackgroundWork(
     /// <summary>Waits until no other work has a range to itself, and registers the claim. REQUIRES: the gate is held.</summary>
     internal void AddClaim(RangeClaim claim)
     {
+        context.CheckGate();
         while (_manual || _claims.Exists(other => other.Range.Intersects(claim.Range.Begin, claim.Range.End)))
             WaitForWork();
         _claims.Add(claim);
@@ -255,6 +261,10 @@ internal sealed class BackgroundWork(
     /// <summary>Gives a claim its tables, none of which is busy, and its levels. REQUIRES: the gate is held.</summary>
     internal void Reserve(RangeClaim claim, FileNumber[] tables, int[] levels)
     {
+        context.CheckGate();
+        context.Health.Check(_claims.Contains(claim), "Only a registered claim reserves tables.");
+        foreach (FileNumber table in tables)
+            context.Health.Check(!_busy.Contains(table), "A claim takes no table that is in use.");
         claim.HoldsLevel0 = false;
         claim.Tables = tables;
         claim.Levels = levels;
@@ -275,6 +285,7 @@ internal sealed class BackgroundWork(
     /// <summary>Waits for a change, while compactions do not yield to other work. REQUIRES: the gate is held.</summary>
     internal void WaitImpatiently()
     {
+        context.CheckGate();
         _impatientWaiters++;
         try
         {
@@ -289,6 +300,7 @@ internal sealed class BackgroundWork(
     /// <summary>Moves the writes up to a number into level 1, once they are flushed. REQUIRES: the gate is held.</summary>
     internal void DrainLevel0(SequenceNumber through)
     {
+        context.CheckGate();
         if (through > _drainThrough)
             _drainThrough = through;
         Schedule();
@@ -333,6 +345,7 @@ internal sealed class BackgroundWork(
     /// <param name="unlessActive">Whether to wait only for the immutable memtables, and not for the active one.</param>
     internal void AwaitFlushed(MemTable memtable, bool unlessActive = false)
     {
+        context.CheckGate();
         while (unlessActive ? views.ImmutableCount > 0 : views.Contains(memtable))
             WaitForWork();
     }
@@ -405,7 +418,7 @@ internal sealed class BackgroundWork(
         if (_checksRoomLater)
             return;
         _checksRoomLater = true;
-        context.Scheduler.After(RoomCheckPause, JobLane.Flush, () =>
+        context.After(RoomCheckPause, JobLane.Flush, () =>
         {
             // The files that are kept for the log's readers must not throttle writes.
             if (admission.Level0Tables >= context.Options.Level0SlowdownTrigger)
@@ -434,7 +447,7 @@ internal sealed class BackgroundWork(
         }
         catch (StoreFailedException)
         {
-            context.Scheduler.Enqueue(JobLane.Commit, commits.NotifyWaitersIfFailed);
+            context.Enqueue(JobLane.Commit, commits.NotifyWaitersIfFailed);
         }
     }
 
@@ -451,7 +464,7 @@ internal sealed class BackgroundWork(
         {
             _erasesAfterFull = false;
             _erasing = true;
-            context.Scheduler.Enqueue(JobLane.Flush, EraseRemnants);
+            context.Enqueue(JobLane.Flush, EraseRemnants);
         }
 
         return step;
@@ -486,11 +499,16 @@ internal sealed class BackgroundWork(
 
     private void Begin(Compaction compaction)
     {
+        context.CheckGate();
+        context.Health.Check(!_manual, "No compaction starts while other work has the tables to itself.");
         _begun.Add(compaction);
         Running++;
         space.Claim(compaction.MaxOutputBytes);
         foreach (TableInfo table in compaction.All)
-            _busy.Add(table.Number);
+        {
+            bool wasFree = _busy.Add(table.Number);
+            context.Health.Check(wasFree, "No table is in two compactions, or in a compaction and a claim.");
+        }
     }
 
     private void End(Compaction compaction)
@@ -499,7 +517,10 @@ internal sealed class BackgroundWork(
         Running--;
         space.Release(compaction.MaxOutputBytes);
         foreach (TableInfo table in compaction.All)
-            _busy.Remove(table.Number);
+        {
+            bool wasBusy = _busy.Remove(table.Number);
+            context.Health.Check(wasBusy, "A compaction holds its tables until it ends.");
+        }
     }
 
     private void Flush()
@@ -508,7 +529,8 @@ internal sealed class BackgroundWork(
         FileNumber firstLogAfter;
         lock (context.Gate)
         {
-            memtable = views.OldestImmutable!;
+            context.Health.Check(views.OldestImmutable is not null, "A flush is scheduled only for a full memtable.");
+            memtable = views.OldestImmutable;
             firstLogAfter = views.FirstLogAfterOldest();
         }
 
@@ -531,7 +553,8 @@ internal sealed class BackgroundWork(
             lock (context.Gate)
             {
                 if (_burst.OnFlushed(memtable.UsedBytes, context.Scheduler.Now) && !context.Closing)
-                    context.Scheduler.After(context.Options.BurstPause * 1.1, JobLane.Flush, Look); // A timer may fire early.
+                    context.After(context.Options.BurstPause * 1.1, JobLane.Flush, Look); // A timer may fire early.
+                context.Health.Check(views.OldestImmutable == memtable, "One flush runs at a time, oldest memtable first.");
                 _budget.OnFlushed();
                 views.DropOldest();
                 log.Retire(firstLogAfter, commits.Syncing);
@@ -657,7 +680,7 @@ internal sealed class BackgroundWork(
         {
             if (!context.Retention.TryFreeSpace())
                 onOutOfSpace();
-            context.Scheduler.After(RetryPause, JobLane.Flush, Look);
+            context.After(RetryPause, JobLane.Flush, Look);
         }
         catch (CorruptionException e)
         {

@@ -43,7 +43,7 @@ internal sealed class DeadRangeReclaimer(
         }
 
         // The scan's thread must not wait for the gate or for a new log segment.
-        context.Scheduler.Enqueue(JobLane.Flush, () => Start(skipped));
+        context.Enqueue(JobLane.Flush, () => Start(skipped));
     }
 
     /// <summary>The memtables and levels 0 and 1 are rewritten whole, because their tables span most keys.</summary>

@@ -5,6 +5,8 @@ namespace KvStore.Storage.Compactions;
 
 /// <summary>
 /// Checks whether the tables below a compaction's output level may hold a key. Keys must be queried in ascending order.
+/// <para>The keys come from the disk, so their order is not asserted. <c>ModelSpec</c> checks that deleted keys stay
+/// deleted.</para>
 /// </summary>
 internal sealed class DeeperTables(TableSet tables, int outputLevel)
 {

@@ -10,6 +10,7 @@ namespace KvStore.Storage.Compactions;
 /// whole tables, which a manifest edit drops, so only level 1 is rewritten. Owned by the <see cref="SpaceReclaimer"/>, whose
 /// checks run one at a time.
 /// <para>Invariant: a table is dropped only for a tombstone that is in a table. A checkpoint would otherwise have neither.</para>
+/// <para>It is not asserted. <c>ImageCostSpec</c> and <c>ImageModelSpec</c> check the dropping of deleted ranges.</para>
 /// </summary>
 internal sealed class RangeReclaimer(
     StoreContext context, StoreViews views, CommitQueue commits, WriteAdmission admission, BackgroundWork background)

@@ -8,6 +8,8 @@ namespace KvStore.Storage.Compactions;
 /// <para>Invariants:
 /// 1. A merge starts only if its largest possible output fits beside those of the running ones, and beside the flushes.
 /// 2. Work that has run out of space is not repeated at once.</para>
+/// <para>Free space changes at any moment, so they are not asserted. <c>NearlyFullDiskSpec</c> and <c>DiskFullSpec</c> check
+/// them.</para>
 /// </summary>
 internal sealed class SpaceBudget(StoreContext context, StoreViews views, DiskSpace space)
 {

@@ -31,7 +31,7 @@ internal sealed class SpaceReclaimer(
     internal void ScheduleCheck()
     {
         if (context.Options.ReclaimInterval > TimeSpan.Zero)
-            context.Scheduler.After(context.Options.ReclaimInterval, JobLane.Compaction, Check);
+            context.After(context.Options.ReclaimInterval, JobLane.Compaction, Check);
     }
 
     private void Check()

@@ -8,6 +8,7 @@ namespace KvStore.Storage.Compactions;
 /// merge, but the table can be rewritten alone, so it frees space on a disk that has no room for a merge. Used by one thread.
 /// <para>Invariant: a value is dropped only for a newer entry that is in a table, and that every snapshot sees. A power failure
 /// or a checkpoint could otherwise keep neither of them.</para>
+/// <para>Asserting it would repeat the lookup of each key. <c>NearlyFullDiskSpec</c> checks it.</para>
 /// </summary>
 /// <param name="cache">Opens the tables.</param>
 /// <param name="view">A view that includes the table.</param>

@@ -8,6 +8,7 @@ namespace KvStore.Storage.Compactions;
 /// only to be repeated seconds later. Level 0 is instead merged within itself, with the codec of flushes, and moves down once: at
 /// the end of the burst, or when it has the size of level 1. Used under the store's gate.
 /// <para>Invariant: a merge within level 0 takes the newest tables, so no older entry ends up above a newer one.</para>
+/// <para>A flush can add a newer table at any moment, so this is not asserted. <c>WriteBurstSpec</c> checks the merges.</para>
 /// </summary>
 internal sealed class WriteBurst(EngineOptions options)
 {

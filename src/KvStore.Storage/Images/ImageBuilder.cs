@@ -13,6 +13,7 @@ namespace KvStore.Storage.Images;
 /// 1. The memtables and levels 0 and 1 become level 1. The part of a deeper table keeps its level, because whole tables with
 ///    newer entries may be above it.
 /// 2. A tombstone is omitted only if no deeper table may hold its keys.</para>
+/// <para>Asserting them would read the image again. <c>ReplaceSpec</c> checks them.</para>
 /// </summary>
 internal sealed class ImageBuilder(
     StoreContext context, TableCatalog catalog, BackgroundWork background, UserKeyRange range, SequenceNumber sequence)

@@ -15,6 +15,7 @@ namespace KvStore.Storage.Images;
 /// 2. The edit leaves none of the store's own entries and range tombstones in the range, and recovery replays none. Their
 ///    sequence numbers cannot be compared with the imported ones.
 /// 3. A snapshot knows of the replacement before it can read a view that includes it.</para>
+/// <para>Only 1 is asserted. <c>ReplaceSpec</c> checks 2 and 3.</para>
 /// </summary>
 internal sealed class ImageInstaller(
     StoreContext context, TableCatalog catalog, StoreViews views, CommitQueue commits, WriteAdmission admission,
@@ -175,6 +176,8 @@ internal sealed class ImageInstaller(
         if (NewestMemtableIn(excision) is not null)
             throw new InvalidOperationException("The range was written during its replacement. Nothing was replaced.");
         SequenceNumber notice = commits.Skip(image.LargestSequence);
+        bool hasPassedImage = commits.Synced >= image.LargestSequence;
+        context.Health.Check(hasPassedImage, "The synced log has passed the imported sequence numbers.");
         image.NameAsTables();
         ImageTable[] tables = [.. image.Tables.Select(one => new ImageTable(one.Level, one.Table.Number, one.Table.FileSize))];
         FileNumber? removed = edit.Removed is [var (_, first), ..] ? first : null;

@@ -9,6 +9,7 @@ namespace KvStore.Storage.Images;
 /// Parses the stream of an image, in pieces of any size, and writes its tables. Owned by a <see cref="RangeImport"/>. Not
 /// thread-safe, and unusable after an exception.
 /// <para>Invariant: the disk space for the tables is claimed before the first is written, and released as they complete.</para>
+/// <para>It is not asserted. <c>ImageDamageSpec</c> checks the space that an import leaves.</para>
 /// </summary>
 internal sealed class ImageReceiver(
     StoreContext context, TableCatalog catalog, BackgroundWork background, DiskSpace space, ImportedTables tables) : IDisposable

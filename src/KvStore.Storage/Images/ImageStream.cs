@@ -10,6 +10,7 @@ namespace KvStore.Storage.Images;
 /// <see cref="RangeImport"/> accepts. It needs no open store. The files must exist until it is disposed. Calls block on the disk.
 /// Not thread-safe.
 /// <para>Invariant: the bytes of a table pass unchanged, so the receiver's check covers the source's disk too.</para>
+/// <para>It depends on what the disk returns, so it is not asserted. <c>ImageDamageSpec</c> checks it.</para>
 /// </summary>
 internal sealed class ImageStream : IDisposable
 {

@@ -9,6 +9,7 @@ namespace KvStore.Storage.Images;
 /// The files of a <see cref="RangeImport"/>, which it deletes unless the store has taken them. Not thread-safe.
 /// <para>Invariant: a file is named as a table only once the commit log has passed its sequence numbers. Recovery takes an
 /// unlisted table with higher numbers for a flush whose edit was lost, and refuses to open the store.</para>
+/// <para><see cref="ImageInstaller"/> asserts it.</para>
 /// </summary>
 internal sealed class ImportedTables(StoreContext context, UserKeyRange range)
 {

@@ -10,6 +10,7 @@ namespace KvStore.Storage.Images;
 /// Copies one table from an image into a file, under a new number. Only the checksums and the footer change. It holds no block,
 /// so its memory does not depend on their size. Not thread-safe.
 /// <para>Invariant: a checksum is replaced only after the old one has matched, so damage is never certified.</para>
+/// <para>It depends on the bytes that arrive, so it is not asserted. <c>ImageDamageSpec</c> checks it.</para>
 /// </summary>
 /// <param name="source">The table in the image.</param>
 /// <param name="blockSizes">The frame that precedes it.</param>

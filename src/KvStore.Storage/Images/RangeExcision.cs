@@ -9,6 +9,7 @@ namespace KvStore.Storage.Images;
 /// <summary>
 /// Finds what a store has in a key range, and copies tables without it. Owned by one replacement. Not thread-safe.
 /// <para>Invariant: a copy keeps every version of the other keys, so snapshots still read them.</para>
+/// <para>Asserting it would read the copy again. <c>ReplaceSpec</c> checks it.</para>
 /// </summary>
 internal sealed class RangeExcision(StoreContext context, TableCatalog catalog, UserKeyRange range)
 {

@@ -7,6 +7,7 @@ namespace KvStore.Storage.Images;
 /// The image of a key range at one moment, as a stream of bytes. Thread-safe: calls take turns.
 /// <para>Invariant: it holds the memtables of that moment until <see cref="Prepare"/> ends, and the tables until it is disposed.
 /// It needs no snapshot, because compactions do not change those.</para>
+/// <para><see cref="TablePins"/> asserts the pin. <c>ReplaceSpec</c> checks the contents.</para>
 /// </summary>
 internal sealed class RangeExport : IDisposable
 {

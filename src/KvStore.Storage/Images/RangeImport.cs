@@ -8,6 +8,7 @@ namespace KvStore.Storage.Images;
 /// <para>Invariants:
 /// 1. Nothing in the store changes before <see cref="Commit"/>. After a crash, the range has its old contents or the image.
 /// 2. After a failure of <see cref="Append"/> or <see cref="Finish"/>, the files are gone, and later calls fail alike.</para>
+/// <para>They are not asserted. <c>ImageCrashSpec</c> checks 1, and <c>ImageDamageSpec</c> 2.</para>
 /// </summary>
 internal sealed class RangeImport(
     ImageReceiver receiver, ImportedTables tables, ImageInstaller installer, Action<IDisposable> onDisposed) : IDisposable

@@ -10,6 +10,7 @@ namespace KvStore.Storage.Images;
 /// uses the disk.
 /// <para>Invariant: no export or import outlives the store, after which another may use the directory and its file
 /// numbers.</para>
+/// <para>It is not asserted. <c>ReplaceSpec</c> checks it.</para>
 /// </summary>
 internal sealed class StoreImages(
     StoreContext context, TableCatalog catalog, StoreViews views, CommitQueue commits, BackgroundWork background, DiskSpace space,
@@ -58,6 +59,7 @@ internal sealed class StoreImages(
     /// <summary>Disposes all exports and imports. REQUIRES: the store is closing, which ends their waits.</summary>
     internal void Close()
     {
+        context.Health.Check(context.Closing, "Images are closed only with their store.");
         IDisposable[] open;
         lock (_open)
             open = [.. _open];

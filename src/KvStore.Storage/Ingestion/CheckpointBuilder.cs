@@ -9,6 +9,7 @@ namespace KvStore.Storage.Ingestion;
 /// Creates the files of checkpoints in memory, from sorted entries and without a store. A table is written once, and may be
 /// listed in the manifests of several checkpoints. Thread-safe.
 /// <para>Invariant: no key is in two tables of a checkpoint, so all entries can have the same sequence number.</para>
+/// <para>The entries come from the caller, so this is not asserted. <c>BulkImportSpec</c> checks the checkpoints.</para>
 /// </summary>
 /// <param name="options">The format and size of the tables, and the sizes of the levels.</param>
 /// <param name="sequence">The sequence number of all entries, above which a store continues.</param>

@@ -10,6 +10,7 @@ namespace KvStore.Storage.Ingestion;
 /// 1. No entry is visible before <see cref="TryCommit"/>. After a crash, the store has all entries or none.
 /// 2. The entries have the sequence number that was visible at the start, so a later write of a key replaces its entry. A
 ///    snapshot at or after that number sees them once they are committed.</para>
+/// <para>They span reads and crashes, so they are not asserted. <c>IngestionSpec</c> checks them.</para>
 /// </summary>
 internal sealed class TableIngestion(
     StoreContext context, TableInstaller installer, TableWriting writing, SequenceNumber sequence) : IDisposable

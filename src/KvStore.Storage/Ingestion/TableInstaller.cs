@@ -55,6 +55,7 @@ internal sealed class TableInstaller(
             WriteResult notice = commits.Write(before, new WriteOptions { Durability = Durability.Group });
             if (!notice.IsDone)
                 return false;
+            context.Health.Check(commits.Synced >= notice.Sequence, "The notice of a table is synced before its edit.");
             isInstalled = background.TryWithoutNewCompactions(
                 running => context.Retention.TryInstall(table, notice.Sequence, () => TryAdd(table, running)));
         }

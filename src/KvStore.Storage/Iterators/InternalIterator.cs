@@ -10,6 +10,8 @@ namespace KvStore.Storage.Iterators;
 /// 2. <see cref="Key"/>, <see cref="Value"/>, <see cref="Next"/> and <see cref="Prev"/> require <see cref="Valid"/>. The spans
 ///    are valid until the iterator moves or is disposed.
 /// 3. Corruption throws <see cref="CorruptionException"/>; it never ends the iteration early.</para>
+/// <para>They are not asserted, because a failed read can leave an iterator without a position. <c>MergingIteratorProperties</c>,
+/// <c>LevelIteratorProperties</c> and <c>TableDamageSpec</c> check them.</para>
 /// </summary>
 public abstract class InternalIterator : IDisposable
 {

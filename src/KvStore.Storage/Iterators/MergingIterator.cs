@@ -13,6 +13,7 @@ namespace KvStore.Storage.Iterators;
 /// 2. Moving forward, every other child is after the current entry; moving backward, before it. Changing direction repositions
 ///    them.
 /// 3. The first eight bytes of each child's key are cached as a number, so that most comparisons read no key.</para>
+/// <para>Asserting them would compare keys at each step. <c>MergingIteratorProperties</c> checks them.</para>
 /// </summary>
 public sealed class MergingIterator : InternalIterator
 {

@@ -9,6 +9,7 @@ namespace KvStore.Storage.Manifests;
 /// 1. A set becomes current only after the edit that produces it is durable.
 /// 2. Edits are serialized by their own lock. Any thread may read the current set.
 /// 3. A table's file is deleted once no pinned set contains it.</para>
+/// <para>Only 2 is asserted. <c>CrashPointSpec</c> checks 1, and <c>TableSetSpec</c> 3.</para>
 /// </summary>
 internal sealed class TableCatalog : IDisposable
 {
@@ -22,7 +23,7 @@ internal sealed class TableCatalog : IDisposable
     {
         _context = context;
         _nextFile = state.NextFile.Value;
-        _pins = new TablePins(state.Tables);
+        _pins = new TablePins(state.Tables, context.Health);
         LastSequence = state.LastSequence;
         FirstLog = state.FirstLog;
     }
@@ -71,7 +72,7 @@ internal sealed class TableCatalog : IDisposable
         lock (_editing)
         {
             _context.Health.ThrowIfFailed();
-            TableSet next = Current.With(edit);
+            TableSet next = ResultOf(edit);
             edit.NextFile = new FileNumber(Volatile.Read(ref _nextFile));
             try
             {
@@ -127,8 +128,23 @@ internal sealed class TableCatalog : IDisposable
             return action();
     }
 
+    /// <summary>The store has made this edit itself, so one that does not fit is a bug and not damage.</summary>
+    private TableSet ResultOf(ManifestEdit edit)
+    {
+        try
+        {
+            return Current.With(edit);
+        }
+        catch (Exception e) when (e is InvalidDataException or InvariantViolationException)
+        {
+            _context.Health.Check(false, $"An edit fits the current tables. {e.Message}");
+            throw;
+        }
+    }
+
     private void BeginManifestLocked()
     {
+        _context.Health.Check(_editing.IsHeldByCurrentThread, "Edits are serialized by their lock.");
         ManifestWriter? former = _manifest;
         FileNumber number = NewNumber();
         _manifest = ManifestWriter.Begin(_context.Files, _context.Directory, number, Whole());
@@ -158,7 +174,7 @@ internal sealed class TableCatalog : IDisposable
     {
         if (unused.Count == 0)
             return;
-        _context.Scheduler.Enqueue(Scheduling.JobLane.Flush, () =>
+        _context.Enqueue(Scheduling.JobLane.Flush, () =>
         {
             foreach (FileNumber number in unused)
                 DeleteTable(number);

@@ -23,7 +23,7 @@ internal sealed class TableLevel(int number, TableInfo[] tables)
 
     internal bool HasRangeTombstones { get; } = tables.Any(table => table.RangeTombstones > 0);
 
-    /// <summary>Returns the level after an edit. Only the added tables have their keys compared.</summary>
+    /// <summary>Returns the level after an edit.</summary>
     /// <exception cref="InvalidDataException">A removed table is not in the level, or an added one overlaps another.</exception>
     internal TableLevel With(ManifestEdit edit)
     {
@@ -45,6 +45,8 @@ internal sealed class TableLevel(int number, TableInfo[] tables)
                 RequireDisjoint(table, next[at + 1]);
         }
 
+        for (int i = 1; i < next.Count; i++)
+            Invariant.Check(order.Compare(next[i - 1], next[i]) <= 0, "The tables of a level are in order.");
         return new TableLevel(number, [.. next]);
     }
 

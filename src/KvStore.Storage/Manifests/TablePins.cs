@@ -9,8 +9,9 @@ namespace KvStore.Storage.Manifests;
 /// <para>Invariants:
 /// 1. The current set is pinned.
 /// 2. A table is returned as unused once, as soon as no pinned set contains it.</para>
+/// <para><c>TableSetSpec</c> checks the moment in 2, whose assertion would visit all tables.</para>
 /// </summary>
-internal sealed class TablePins(TableSet first)
+internal sealed class TablePins(TableSet first, StoreHealth health)
 {
     private readonly Lock _lock = new();
     private readonly Dictionary<TableSet, PinnedSet> _pinned = new() { [first] = new PinnedSet(0) };
@@ -26,7 +27,7 @@ internal sealed class TablePins(TableSet first)
     {
         lock (_lock)
         {
-            _pinned[Current].Users++;
+            PinOf(Current).Users++;
             return Current;
         }
     }
@@ -35,7 +36,7 @@ internal sealed class TablePins(TableSet first)
     internal void Pin(TableSet set)
     {
         lock (_lock)
-            _pinned[set].Users++;
+            PinOf(set).Users++;
     }
 
     /// <summary>Makes the result of an edit current, and returns the tables that have become unused.</summary>
@@ -44,14 +45,15 @@ internal sealed class TablePins(TableSet first)
         lock (_lock)
         {
             TableSet former = Current;
-            long formerNumber = _pinned[former].Number;
+            long formerNumber = PinOf(former).Number;
 
             // A table that moves to another level is both removed and added, and keeps its file.
             FileNumber[] added = [.. edit.Added.Select(entry => entry.Table.Number)];
             foreach (FileNumber table in edit.Removed.Select(entry => entry.Number).Except(added))
             {
-                _removed.Enqueue(new RemovedTable(table, _addedIn[table], formerNumber));
-                _addedIn.Remove(table);
+                bool wasCurrent = _addedIn.Remove(table, out long firstSet);
+                health.Check(wasCurrent, "A table is removed once.");
+                _removed.Enqueue(new RemovedTable(table, firstSet, formerNumber));
             }
 
             foreach (FileNumber table in added)
@@ -67,13 +69,21 @@ internal sealed class TablePins(TableSet first)
     {
         lock (_lock)
         {
-            PinnedSet pinned = _pinned[set];
+            PinnedSet pinned = PinOf(set);
             pinned.Users--;
             if (pinned.Users > 0)
                 return [];
+            health.Check(set != Current, "The current set stays pinned.");
             _pinned.Remove(set);
             return TakeUnused();
         }
+    }
+
+    private PinnedSet PinOf(TableSet set)
+    {
+        PinnedSet? pinned = _pinned.GetValueOrDefault(set);
+        health.Check(pinned is not null, "A set is used only while it is pinned.");
+        return pinned;
     }
 
     private List<FileNumber> TakeUnused()

@@ -9,6 +9,8 @@ namespace KvStore.Storage.Manifests;
 /// 1. Level 0 is ordered newest first, and its key ranges may overlap.
 /// 2. Every other level is ordered by key, and no two of its tables share a user key.
 /// 3. For any user key, an upper level holds newer entries than a lower one.</para>
+/// <para><see cref="TableLevel.With"/> checks the order and the bounds of the tables. Asserting 3 would read all entries, so
+/// <c>ModelSpec</c> checks it.</para>
 /// </summary>
 internal sealed class TableSet
 {

@@ -110,6 +110,7 @@ internal sealed unsafe class MemTable
     /// </summary>
     internal void Take(SortedLoad load, ReadOnlySpan<byte> source)
     {
+        Invariant.Check(_holders == 1, "A memtable is loaded before it has readers.");
         if (load.Count == 0)
             return;
         Count += load.Count;
@@ -171,7 +172,11 @@ internal sealed unsafe class MemTable
     internal InternalIterator NewIterator() => new MemTableIterator(_entries);
 
     /// <summary>Adds a reference. The caller must already hold one, or hold the lock that guards a view that does.</summary>
-    internal void Hold() => Interlocked.Increment(ref _holders);
+    internal void Hold()
+    {
+        int holders = Interlocked.Increment(ref _holders);
+        Invariant.Check(holders > 1, "A memtable whose memory is freed gets no new reference.");
+    }
 
     internal void Release()
     {
@@ -225,8 +230,8 @@ internal sealed unsafe class MemTable
         int count = 0;
         for (; count < GroupSize && !operations.IsEmpty; sequence += 1)
         {
-            if (!Operations.TryRead(ref operations, out ValueKind kind, out var key, out var value))
-                throw new InvalidOperationException("A batch ends within an operation.");
+            bool isWhole = Operations.TryRead(ref operations, out ValueKind kind, out var key, out var value);
+            Invariant.Check(isWhole, "A batch does not end within an operation.");
             if (kind == ValueKind.RangeDelete)
                 AddRange(key, value, sequence);
             else

@@ -13,6 +13,7 @@ namespace KvStore.Storage.Memory;
 /// <para>Invariants:
 /// 1. A slot holds the newest entry of its key, although a reader may have loaded it before a newer one was set.
 /// 2. The slots of a set fill in order and are never freed, so a set with a free slot has evicted no key.</para>
+/// <para>Asserting them would slow each insertion. <c>PointIndexProperties</c> checks them.</para>
 /// </summary>
 internal sealed unsafe class PointIndex
 {

@@ -13,7 +13,19 @@ internal sealed class RangeTombstoneSet
     internal static readonly RangeTombstoneSet Empty = new([]);
     private readonly Fragment[] _fragments;
 
-    private RangeTombstoneSet(Fragment[] fragments) => _fragments = fragments;
+    private RangeTombstoneSet(Fragment[] fragments)
+    {
+        _fragments = fragments;
+        for (int i = 0; i < fragments.Length; i++)
+        {
+            bool followsPrevious = i == 0 || ByteOrder.Instance.Compare(fragments[i - 1].End, fragments[i].Begin) <= 0;
+            Invariant.Check(followsPrevious, "Fragments are disjoint and sorted by key.");
+            SequenceNumber[] sequences = fragments[i].Sequences;
+            Invariant.Check(sequences.Length > 0, "A fragment has a sequence number.");
+            for (int older = 1; older < sequences.Length; older++)
+                Invariant.Check(sequences[older] < sequences[older - 1], "The sequence numbers of a fragment descend.");
+        }
+    }
 
     internal IReadOnlyList<Fragment> Fragments => _fragments;
 

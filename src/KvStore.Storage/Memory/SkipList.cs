@@ -17,6 +17,7 @@ namespace KvStore.Storage.Memory;
 /// 3. Keys with equal prefixes are compared in full, at the node.
 /// 4. A search for a new node yields nodes that precede it. By 1 they still do when it is linked, which continues from them.
 /// </para>
+/// <para>Asserting them would slow each insertion. <c>MemTableProperties</c> and <c>BatchInsertionSpec</c> check them.</para>
 /// </summary>
 internal sealed unsafe class SkipList
 {

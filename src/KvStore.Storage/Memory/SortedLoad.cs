@@ -33,7 +33,14 @@ internal sealed unsafe class SortedLoad : IDisposable
     internal bool IsFull => Count == Capacity;
 
     /// <summary>The highest buffered sequence number. REQUIRES: the load is not empty.</summary>
-    internal SequenceNumber LastSequence => new(_entries[Count - 1].Trailer >> 8);
+    internal SequenceNumber LastSequence
+    {
+        get
+        {
+            Invariant.Check(Count > 0, "An empty load has no last sequence number.");
+            return new SequenceNumber(_entries[Count - 1].Trailer >> 8);
+        }
+    }
 
     /// <summary>
     /// Adds an entry. REQUIRES: sequence numbers increase, and all calls up to <see cref="MoveTo"/> pass the same source.

@@ -10,6 +10,7 @@ namespace KvStore.Storage.Repairs;
 /// Copies one table without its unreadable blocks. A lost entry may have hidden an older one, so each older key that such a block
 /// may have held gets a tombstone in its place. Used once, by one thread.
 /// <para>Invariant: exactly the keys whose reads needed a dropped block become absent. All others keep their values.</para>
+/// <para>It depends on what the disk returns, so it is not asserted. <c>RepairSpec</c> checks it.</para>
 /// </summary>
 internal sealed class TableRewrite(StoreContext context, ReadView view, int level, TableInfo table, TableReader reader)
 {

@@ -9,6 +9,7 @@ namespace KvStore.Storage.Repairs;
 /// Reconstructs the metadata of a table that does not open. The manifest has its properties, a filter is optional, and the index
 /// follows from the data blocks. Only range tombstones cannot be derived.
 /// <para>Invariant: no block is used unless its checksum matches, so a damaged footer cannot lead to wrong data.</para>
+/// <para>It depends on what the disk returns, so it is not asserted. <c>RepairSpec</c> checks it.</para>
 /// </summary>
 internal static unsafe class TableSalvage
 {

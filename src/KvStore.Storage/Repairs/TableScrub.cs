@@ -20,6 +20,7 @@ internal sealed class TableScrub(StoreContext context, StoreViews views, IEnumer
     /// <summary>Reads about this many bytes of one table, and returns how many. REQUIRES: there is a position.</summary>
     internal long Step(int maxBytes)
     {
+        context.Health.Check(_tables.Count > 0, "A scrub that has ended takes no step.");
         TableInfo table = _tables.Peek();
         long bytes = 0;
         ReadView view = views.Take();

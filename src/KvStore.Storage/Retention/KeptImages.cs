@@ -10,6 +10,7 @@ namespace KvStore.Storage.Retention;
 /// <para>Invariants:
 /// 1. The files are durable before the manifest edit, and the name of the contents then says how to recognize that edit.
 /// 2. After a crash, an image is kept if and only if the store had replaced its range.</para>
+/// <para>They describe files and crashes, so they are not asserted. <c>ImageRetentionSpec</c> checks them.</para>
 /// </summary>
 internal sealed class KeptImages(IFileSystem files, string directory)
 {

@@ -12,6 +12,8 @@ namespace KvStore.Storage.Retention;
 /// 1. An ingested table directly follows its notice, in the same read.
 /// 2. An image directly precedes its skip record, which is in the same read as the last part. A reader thus passes the record,
 ///    and can release the image, only once it has all of it.</para>
+/// <para>They depend on what the disk returns, so they are not asserted. <c>LogRetentionSpec</c> checks 1, and
+/// <c>ImageRetentionSpec</c> 2.</para>
 /// </summary>
 internal sealed class LogCopy(
     StoreContext context, LogRetention.Reader reader, LogRead read, Dictionary<ulong, KeptFile> bypasses, ILogSink sink)

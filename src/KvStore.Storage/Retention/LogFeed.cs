@@ -11,6 +11,7 @@ namespace KvStore.Storage.Retention;
 /// <para>Invariants:
 /// 1. Only synced batches are read, because a crash lets the store reuse the numbers of the others.
 /// 2. Nothing is omitted: a read that meets a gap or damage fails.</para>
+/// <para>They depend on what the disk returns, so they are not asserted. <c>LogRetentionSpec</c> checks them.</para>
 /// </summary>
 internal sealed class LogFeed(StoreContext context, TableCatalog catalog, CommitQueue commits, TableInstaller installer)
 {

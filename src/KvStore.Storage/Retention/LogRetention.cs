@@ -13,6 +13,7 @@ namespace KvStore.Storage.Retention;
 /// 2. The files total at most <see cref="EngineOptions.MaxRetainedBytes"/>. The readers that need more are removed. An
 ///    imported table counts only once the store has deleted it, because a move may bring far more than that limit.
 /// 3. After a crash, a table is kept only if the store had added it.</para>
+/// <para>They describe files and crashes, so they are not asserted. <c>LogRetentionSpec</c> checks them.</para>
 /// </summary>
 internal sealed class LogRetention(string directory, EngineOptions options)
 {

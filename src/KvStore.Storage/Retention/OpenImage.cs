@@ -7,6 +7,7 @@ namespace KvStore.Storage.Retention;
 /// A kept image that a reader is copying. It has no open file between calls, so it needs no disposal. Not thread-safe.
 /// <para>Invariant: a table's last byte is served only after all its checksums have matched. Otherwise a backup would store a
 /// damaged image, and only a restore would notice.</para>
+/// <para>It depends on what the disk returns, so it is not asserted. <c>ImageRetentionSpec</c> checks it.</para>
 /// </summary>
 internal sealed class OpenImage(ulong notice, UserKeyRange range, ImageStream stream)
 {

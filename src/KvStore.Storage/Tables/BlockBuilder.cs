@@ -14,6 +14,7 @@ namespace KvStore.Storage.Tables;
 ///    entry can thus be decoded without those in between, and shared lengths never grow before the next restart point.
 /// 2. An entry's trailer is stored in full, directly after its key bytes.
 /// 3. A block with an entry beyond 64 KiB has no point index.</para>
+/// <para>Asserting them would slow each entry. <c>TableGoldenSpec</c> and <c>TableReaderProperties</c> check them.</para>
 /// </summary>
 internal sealed class BlockBuilder(int restartInterval, bool pointIndex = false)
 {

@@ -12,6 +12,8 @@ namespace KvStore.Storage.Tables;
 /// 3. Cached blocks never exceed the capacity. If all others are pinned and a block finds no room, it goes to its reader uncached
 ///    and is freed on release.
 /// 4. A block is stored only in the sixteen-slot bucket that its hash selects, where a one-byte tag finds it.</para>
+/// <para>Insertions and evictions assert the capacity and the state of their slots. Lookups assert nothing, so
+/// <c>BlockCacheSpec</c> checks them.</para>
 /// </summary>
 public sealed unsafe class BlockCache : IDisposable
 {
@@ -26,6 +28,12 @@ public sealed unsafe class BlockCache : IDisposable
     /// <param name="capacityBytes">The maximum size of all cached blocks; 0 caches nothing.</param>
     /// <param name="typicalBlockSize">The expected block size, which determines the number of slots.</param>
     public BlockCache(long capacityBytes, int typicalBlockSize = 4096)
+        : this(capacityBytes, typicalBlockSize, new StoreHealth())
+    {
+    }
+
+    /// <summary>Creates the cache of a store, which a broken invariant stops.</summary>
+    internal BlockCache(long capacityBytes, int typicalBlockSize, StoreHealth health)
     {
         ArgumentOutOfRangeException.ThrowIfNegative(capacityBytes);
         ArgumentOutOfRangeException.ThrowIfLessThan(typicalBlockSize, 1);
@@ -34,7 +42,7 @@ public sealed unsafe class BlockCache : IDisposable
         _shardMask = shards - 1;
         _shards = new BlockCacheShard[shards];
         for (int i = 0; i < shards; i++)
-            _shards[i] = new BlockCacheShard(capacityBytes / shards, typicalBlockSize);
+            _shards[i] = new BlockCacheShard(capacityBytes / shards, typicalBlockSize, health);
         CapacityBytes = capacityBytes;
     }
 

@@ -13,6 +13,7 @@ internal sealed unsafe class BlockCacheShard
     private const int SlotsPerBucket = 16;
 
     private readonly Lock _lock = new();
+    private readonly StoreHealth _health;
     private readonly long _capacity;
     private readonly uint _bucketCount;
     private readonly byte* _tags;
@@ -23,10 +24,11 @@ internal sealed unsafe class BlockCacheShard
     private long _reserved;
     private long _evictedHits;
 
-    public BlockCacheShard(long capacity, int typicalBlockSize)
+    public BlockCacheShard(long capacity, int typicalBlockSize, StoreHealth health)
     {
         // Allocate 1.5 slots per expected block, so that few buckets fill before the capacity is reached.
         long slots = Math.Min(capacity / BlockMemory.AllocatedSize(typicalBlockSize) * 3 / 2, int.MaxValue / 64);
+        _health = health;
         _capacity = capacity;
         _bucketCount = (uint)Math.Max(1, (slots + SlotsPerBucket - 1) / SlotsPerBucket);
         _tags = (byte*)NativeMemory.AllocZeroed(_bucketCount, SlotsPerBucket);
@@ -90,6 +92,8 @@ internal sealed unsafe class BlockCacheShard
 
             if (charge > _capacity - _reserved || !MakeRoom(charge) || (slot = EmptySlot(hash)) == null)
                 return new BlockPin(memory, length, null);
+            _health.Check(_used + charge <= _capacity, "Cached blocks never exceed the capacity.");
+            _health.Check(slot->State < BlockCacheSlot.Live, "A block is stored only in an empty slot.");
             slot->File = file;
             slot->Offset = offset;
             slot->Memory = memory;
@@ -190,6 +194,7 @@ internal sealed unsafe class BlockCacheShard
             return false;
         _tags[index] = 0;
         _used -= BlockMemory.AllocatedSize(slot->Length);
+        _health.Check(_used >= 0, "A block is evicted once.");
         _evictedHits += slot->Hits;
         BlockMemory.Free(slot->Memory);
         return true;

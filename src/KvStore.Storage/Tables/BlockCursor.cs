@@ -12,6 +12,8 @@ namespace KvStore.Storage.Tables;
 /// 1. <see cref="Key"/> is a copy assembled from shared prefixes, while <see cref="Value"/> points into the block.
 /// 2. Moving backward decodes a whole restart interval once and walks it from its end, so that on average a step costs the same
 ///    as a step forward.</para>
+/// <para>They are not asserted. <c>BlockCursorSpec</c> and <c>TableReaderProperties</c> check the entries in both
+/// directions.</para>
 /// </summary>
 internal sealed unsafe class BlockCursor
 {

@@ -12,6 +12,7 @@ namespace KvStore.Storage.Tables;
 /// 1. Leasing an open table takes one atomic addition and no lock.
 /// 2. A table is closed once the cache has evicted it and its last lease is returned.
 /// 3. A failure to open a table is not cached: the next lease tries again.</para>
+/// <para>Asserting them would slow each lookup. <c>TableCacheSpec</c> checks 2 and 3.</para>
 /// </summary>
 public sealed class TableCache(IFileSystem fileSystem, string directory, EngineOptions options, BlockCache? blocks) : IDisposable
 {

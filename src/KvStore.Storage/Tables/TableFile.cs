@@ -81,7 +81,8 @@ internal sealed unsafe class TableFile(IRandomAccessFile file, FileNumber number
     /// </summary>
     public BlockPin PinPage(BlockLocation page, uint checksum, bool cachedOnly)
     {
-        bool isCached = cache!.TryPin(_number, page.Offset, out BlockPin pin);
+        Invariant.Check(cache is not null, "Only a table with a block cache has pages.");
+        bool isCached = cache.TryPin(_number, page.Offset, out BlockPin pin);
         if (isCached)
             return pin;
         byte* memory = BlockMemory.Allocate(page.Size);

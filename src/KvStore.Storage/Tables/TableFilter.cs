@@ -8,6 +8,7 @@ namespace KvStore.Storage.Tables;
 /// one checksum for the whole filter, so those of the pages are computed when the table is opened. Owned by a
 /// <see cref="TableReader"/>. Thread-safe once the table is shared.
 /// <para>Invariant: only verified bytes rule a key out. Without its page, a lookup searches the table.</para>
+/// <para>It depends on what the disk returns, so it is not asserted. <c>TableFilterSpec</c> checks it.</para>
 /// </summary>
 internal sealed unsafe class TableFilter : IDisposable
 {

@@ -4,6 +4,7 @@ namespace KvStore.Storage.Vfs;
 /// The operations of <see cref="IFileSystem"/> that differ between operating systems. Thread-safe.
 /// <para>Invariant: an error names Linux's call on every system, because the engine decides by
 /// <see cref="StorageIOException.Operation"/> whether it may go on.</para>
+/// <para>It is not asserted. <c>FileSystemSpec</c> checks it.</para>
 /// </summary>
 internal interface INativeFiles
 {

@@ -7,6 +7,7 @@ namespace KvStore.Storage.Vfs;
 /// The files of Windows. Stateless.
 /// <para>Invariant: every handle shares all access, so an open file can be read, linked, renamed and deleted. It cannot be
 /// replaced.</para>
+/// <para>The system decides this, so it is not asserted. <c>FileSystemSpec</c> checks it on Windows.</para>
 /// </summary>
 internal sealed class WindowsFiles : INativeFiles
 {

@@ -37,7 +37,7 @@ public sealed class TableSetSpec(ITestOutputHelper output)
     public void A_table_becomes_unused_exactly_when_no_pinned_set_contains_it()
     {
         var random = new Random(1);
-        var pins = new TablePins(TableSet.Empty.With(Adding(level: 1, first: 0, count: 5)));
+        var pins = new TablePins(TableSet.Empty.With(Adding(level: 1, first: 0, count: 5)), new StoreHealth());
         var held = new List<TableSet>();
         HashSet<FileNumber> files = [.. pins.Current.All.Select(table => table.Number)];
         for (int step = 5; step < 2000; step++)

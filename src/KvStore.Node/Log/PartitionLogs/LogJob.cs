@@ -1,5 +1,4 @@
 using Akka.Actor;
-using KvStore.Core;
 using KvStore.Core.Identity;
 using KvStore.Core.PartitionLogs;
 using KvStore.Core.Rows;
@@ -32,7 +31,7 @@ internal abstract class LogJob(LogDisk disk) : DiskJob(disk.Self, disk.Partition
             return (isDone ? new Done(this, Failure: null) : this, bytes);
         }
         // The log waits for a result, so even an unexpected failure must produce one.
-        catch (Exception failure) when (failure is not InvariantViolationException)
+        catch (Exception failure) when (!KvSupervision.IsViolation(failure))
         {
             return (new Done(this, failure as RowsUnavailableException ?? new(RowsProblem.ReadFailed, failure)), 0);
         }

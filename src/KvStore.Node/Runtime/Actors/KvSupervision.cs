@@ -23,13 +23,17 @@ internal static class KvSupervision
 
     /// <summary>Returns whether a failure is a bug: a violated invariant, or an actor that cannot be created.</summary>
     public static bool IsInvariantFailure(Exception failure) =>
-        failure is InvariantViolationException or ActorInitializationException;
+        IsViolation(failure) || failure is ActorInitializationException;
+
+    /// <summary>Returns whether an assertion has failed. The storage engine has its own copy of the exception.</summary>
+    public static bool IsViolation(Exception failure) =>
+        failure is InvariantViolationException or Storage.Invariants.InvariantViolationException;
 
     /// <summary>
     /// Returns whether the store has failed. After a failed sync, only a restart can determine what is on disk.
     /// </summary>
     public static bool IsLostDisk(Exception failure) => failure is StoreFailedException;
 
-    private static bool IsBrokenInvariant(Exception failure) => failure is InvariantViolationException
-        || (failure is ActorInitializationException && failure.GetBaseException() is InvariantViolationException);
+    private static bool IsBrokenInvariant(Exception failure) =>
+        IsViolation(failure) || (failure is ActorInitializationException && IsViolation(failure.GetBaseException()));
 }

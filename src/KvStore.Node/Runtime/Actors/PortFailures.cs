@@ -2,7 +2,6 @@ using System.Diagnostics.Metrics;
 using Akka.Actor;
 using Akka.Dispatch;
 using Akka.Event;
-using KvStore.Core;
 using KvStore.Transport.Loop;
 using KvStore.Wire;
 
@@ -65,7 +64,7 @@ internal sealed class PortFailures : IExtension
     {
         for (var cause = failure; cause is not null; cause = cause.InnerException)
         {
-            if (cause is not InvariantViolationException && !KvSupervision.IsLostDisk(cause)) continue;
+            if (!KvSupervision.IsViolation(cause) && !KvSupervision.IsLostDisk(cause)) continue;
             _system.EventStream.Publish(new Fatal(cause));
             return true;
         }

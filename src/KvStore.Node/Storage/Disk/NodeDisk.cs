@@ -10,6 +10,7 @@ using KvStore.Core.Identity;
 using KvStore.Core.Replication;
 using KvStore.Data;
 using KvStore.Data.Backups;
+using KvStore.Node.Actors;
 using KvStore.Node.Memory;
 using KvStore.Node.Settings;
 using KvStore.Storage;
@@ -172,6 +173,9 @@ public sealed class NodeDisk : IExtension
         {
             CompactionDelay = bytes => Pace.Take(PacedWork.Compaction, bytes),
             OnDamage = Damage.WakeHealer,
+
+            // A background job has no caller that would escalate it.
+            OnBug = bug => _system.EventStream.Publish(new PortFailures.Fatal(bug)),
             OnDiscardedTail = OnDiscardedTail,
         };
         _data = DataSet.Open(
