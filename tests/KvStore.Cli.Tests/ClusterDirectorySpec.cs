@@ -1,4 +1,5 @@
 using KvStore.Cli.LocalCluster;
+using KvStore.Transport.Processes;
 
 namespace KvStore.Cli;
 
@@ -22,6 +23,23 @@ public sealed class ClusterDirectorySpec : IDisposable
 
         Assert.Equal(3, directory.Load()!.Nodes.Count);
         directory.Save(ClusterLayout.New(nodes: 1, portOffset: 0, hasTls: false));
-        Assert.Equal([$"{_folder}/cluster.json"], Directory.GetFileSystemEntries(_folder));
+        Assert.Equal([$"{_folder}/cluster.json"], Directory.GetFileSystemEntries(_folder, "cluster.json*"));
+    }
+
+    /// <summary>Two commands each start a node. kv down would otherwise miss the first one.</summary>
+    [Fact]
+    public void A_save_keeps_a_running_process_that_another_command_has_recorded()
+    {
+        var directory = ClusterDirectory.At(_folder);
+        var loaded = ClusterLayout.New(nodes: 3, portOffset: 0, hasTls: false);
+        var process = ProcessIdentity.Of(Environment.ProcessId)!.Value;
+        var joined = loaded.WithJoiningNode("127.0.0.1:1", out var fourth, site: null);
+        directory.Save(joined.With(Running(loaded.Nodes[0])).With(Running(fourth)));
+
+        directory.Save(loaded.With(Running(loaded.Nodes[1])));
+
+        Assert.Equal([true, true, false, true], directory.Load()!.Nodes.Select(node => node.Process.IsRunning));
+
+        LocalNode Running(LocalNode node) => node with { Pid = process.Pid, ProcessStarted = process.Started };
     }
 }

@@ -3,6 +3,7 @@ using System.Text.Json;
 using KvStore.Cli.Certificates;
 using KvStore.Cli.Nodes;
 using KvStore.Data.Backups;
+using KvStore.Storage;
 using KvStore.Storage.Vfs;
 using KvStore.Transport.Delays;
 using KvStore.Transport.Processes;
@@ -20,7 +21,10 @@ internal sealed class ClusterDirectory
     /// <summary>The default directory name.</summary>
     private const string OwnName = ".kv";
 
-    private const string LayoutName = "cluster.json", RestorePlanName = "restore-plan.json";
+    private const string LayoutName = "cluster.json", LockName = "cluster.lock", RestorePlanName = "restore-plan.json";
+
+    private const int LockAttempts = 1000;
+    private static readonly TimeSpan LockPause = TimeSpan.FromMilliseconds(20);
 
     /// <summary>The name of the certificate that kv itself uses.</summary>
     private const string Own = "kv";
@@ -85,10 +89,13 @@ internal sealed class ClusterDirectory
         }
     }
 
+    /// <summary>Writes the layout. It keeps the running processes that another command has recorded meanwhile.</summary>
     public void Save(ClusterLayout cluster)
     {
         Directory.CreateDirectory(Path);
-        Replace(LayoutFile, JsonSerializer.Serialize(cluster, Indented));
+        using var exclusive = LockLayout();
+        var running = Load()?.Nodes.Where(node => node.Process.IsRunning) ?? [];
+        Replace(LayoutFile, JsonSerializer.Serialize(running.Aggregate(cluster, WithProcessOf), Indented));
     }
 
     /// <summary>Ends the playground's network partition, and reconnects all sites.</summary>
@@ -177,6 +184,29 @@ internal sealed class ClusterDirectory
         {
             File.Delete(next);
             throw;
+        }
+    }
+
+    private static ClusterLayout WithProcessOf(ClusterLayout cluster, LocalNode running)
+    {
+        if (cluster.Nodes.FirstOrDefault(node => node.Index == running.Index) is not { } known)
+            return cluster with { Nodes = [.. cluster.Nodes, running] };
+        return known.Process == running.Process ? cluster : cluster.With(running with { IsRetired = known.IsRetired });
+    }
+
+    /// <summary>Waits for another command's <see cref="Save(ClusterLayout)"/>, which takes as long as one sync.</summary>
+    private IDisposable LockLayout()
+    {
+        for (var attempt = 1; ; attempt++)
+        {
+            try
+            {
+                return RealFileSystem.Instance.Lock(System.IO.Path.Combine(Path, LockName));
+            }
+            catch (StoreLockedException) when (attempt < LockAttempts)
+            {
+                Thread.Sleep(LockPause);
+            }
         }
     }
 
