@@ -15,7 +15,11 @@ public readonly struct CausalToken : IEquatable<CausalToken>
     private readonly ReadOnlyMemory<byte> _bytes;
 
     [JsonConstructor, Newtonsoft.Json.JsonConstructor]
-    private CausalToken(ReadOnlyMemory<byte> bytes) => _bytes = bytes;
+    private CausalToken(ReadOnlyMemory<byte> bytes, bool sawNothing = false)
+    {
+        _bytes = bytes;
+        SawNothing = sawNothing;
+    }
 
     /// <summary>Whether the context is empty.</summary>
     public bool IsNone => _bytes.IsEmpty;
@@ -24,8 +28,16 @@ public readonly struct CausalToken : IEquatable<CausalToken>
     [Newtonsoft.Json.JsonConverter(typeof(NewtonsoftBytesConverter))]
     public ReadOnlyMemory<byte> Bytes => _bytes;
 
+    /// <summary>Whether it is the empty context of a result, as opposed to an omitted one. A delete tells them apart.</summary>
+    [JsonInclude, JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    [Newtonsoft.Json.JsonProperty(DefaultValueHandling = Newtonsoft.Json.DefaultValueHandling.Ignore)]
+    internal bool SawNothing { get; }
+
+    /// <summary>The same token, which does not count as omitted if it is empty.</summary>
+    internal CausalToken AsGiven => FromBytes(_bytes);
+
     /// <summary>Recreates a token from its bytes. The node that receives it validates it.</summary>
-    public static CausalToken FromBytes(ReadOnlyMemory<byte> bytes) => new(bytes);
+    public static CausalToken FromBytes(ReadOnlyMemory<byte> bytes) => new(bytes, sawNothing: bytes.IsEmpty);
 
     /// <summary>Returns whether both tokens have the same bytes.</summary>
     public static bool operator ==(CausalToken left, CausalToken right) => left.Equals(right);

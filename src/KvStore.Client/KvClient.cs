@@ -257,15 +257,19 @@ public sealed partial class KvClient : IAsyncDisposable, IDisposable
 
     /// <summary>
     /// Deletes the versions that the context covers. Without a context, deletes whatever the coordinating replica holds at that
-    /// time, of any type. A concurrent write survives.
+    /// time, of any type. A concurrent write survives. The context of a read that found no version deletes nothing.
     /// </summary>
     /// <param name="key">1 to 2,048 bytes.</param>
     /// <param name="context">The causal context of the read that the delete is based on.</param>
     /// <param name="options">The delete's options; null for the defaults.</param>
     /// <param name="cancellationToken">Cancels the wait. The delete may still be applied.</param>
     public Task<WriteResult> DeleteAsync(Key key, CausalToken context = default, PutOptions? options = null,
-        CancellationToken cancellationToken = default) =>
-        Write(key, null, context.IsNone ? WriteMode.Overwrite : WriteMode.WithContext, context, options, cancellationToken);
+        CancellationToken cancellationToken = default)
+    {
+        if (context.SawNothing) return Task.FromResult(new WriteResult { Status = WriteStatus.Done });
+        var mode = context.IsNone ? WriteMode.Overwrite : WriteMode.WithContext;
+        return Write(key, null, mode, context, options, cancellationToken);
+    }
 
     /// <summary>Deletes a key given as a string.</summary>
     /// <inheritdoc cref="DeleteAsync(Key, CausalToken, PutOptions?, CancellationToken)"/>

@@ -26,7 +26,7 @@ public sealed record ReadResult
     public ObjectType Type { get; init; }
 
     /// <summary>The causal context for a write based on this read. It is also set for a deleted key.</summary>
-    public CausalToken Context { get; init; }
+    public CausalToken Context { get => field.AsGiven; init; }
 
     /// <summary>The counts of the replicas that contributed to the result.</summary>
     public OperationTally Tally { get; init; }

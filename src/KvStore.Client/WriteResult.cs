@@ -9,7 +9,7 @@ public sealed record WriteResult
     public required WriteStatus Status { get; init; }
 
     /// <summary>The coordinating replica's causal context after the write, for a later write based on this one.</summary>
-    public CausalToken Context { get; init; }
+    public CausalToken Context { get => field.AsGiven; init; }
 
     /// <summary>The counts of the replicas that acknowledged the write.</summary>
     public OperationTally Tally { get; init; }

@@ -2,6 +2,7 @@ using System.Diagnostics;
 using System.Net;
 using System.Net.Sockets;
 using System.Text;
+using System.Text.Json;
 using KvStore.Core.Buckets;
 using KvStore.Core.Coordination;
 using KvStore.Core.Identity;
@@ -36,6 +37,29 @@ public sealed class KvClientSpec(SmallCluster cluster) : IClassFixture<SmallClus
         Assert.Equal("pear", (await _client.GetAsync("fruit")).Text);
         Assert.True((await _client.DeleteAsync("fruit")).IsDone);
         Assert.Equal(ReadStatus.Absent, (await _client.GetAsync("fruit")).Status);
+    }
+
+    [Theory]
+    [InlineData(BucketPolicy.Siblings, false)]
+    [InlineData(BucketPolicy.Siblings, true)]
+    [InlineData(BucketPolicy.LastWriterWins, false)]
+    [InlineData(BucketPolicy.LastWriterWins, true)]
+    public async Task A_delete_with_a_context_leaves_the_value_that_was_written_after_the_read(BucketPolicy policy, bool existed)
+    {
+        var bucket = BucketName.Create($"deletes-{(int)policy}-{(existed ? "old" : "new")}");
+        Assert.True((await _client.CreateBucketAsync(bucket, policy)).IsDone);
+        var put = new PutOptions { Bucket = bucket };
+        var get = new GetOptions { Bucket = bucket };
+        if (existed) Assert.True((await _client.OverwriteAsync("cart", "seen", put)).IsDone);
+        var saved = JsonSerializer.Serialize((await _client.GetAsync("cart", get)).Context);
+        Assert.True((await _client.OverwriteAsync("cart", "unseen", put)).IsDone);
+
+        Assert.True((await _client.DeleteAsync("cart", JsonSerializer.Deserialize<CausalToken>(saved), put)).IsDone);
+
+        var read = await _client.GetAsync("cart", get);
+        Assert.Equal("unseen", read.TextOrNull);
+        Assert.True((await _client.DeleteAsync("cart", read.Context, put)).IsDone);
+        Assert.Equal(ReadStatus.Absent, (await _client.GetAsync("cart", get)).Status);
     }
 
     [Fact]

@@ -224,6 +224,30 @@ public sealed class FailoverSpec : IDisposable
     });
 
     [Fact]
+    public void A_delete_with_a_context_leaves_an_unseen_write_of_the_previous_leader_in_an_lww_bucket() => Run(
+        async () =>
+        {
+            var key = KeyOfA();
+            var budget = TimeSpan.FromSeconds(5);
+            (await _client.Set(B, key, "seen")).Done();
+            var get = new ClientProtocol.Get(new RequestId(99, 1), key, budget) { WantsContext = true };
+            var read = await _cluster.Coordinator(B)!.Ask<ClientProtocol.GetDone>(get, Timeout.InfiniteTimeSpan);
+            (await _client.Set(B, key, "unseen")).Done();
+            await _cluster.Stop(A);
+
+            var delete = new ClientProtocol.Put(new RequestId(99, 2), key, Value: null, budget)
+            {
+                Mode = WriteMode.WithContext,
+                Context = read.Context,
+            };
+            var done = await _cluster.Coordinator(B)!.Ask<ClientProtocol.PutDone>(delete, Timeout.InfiniteTimeSpan);
+
+            Assert.Equal(RequestResult.Done, done.Result);
+            Assert.Equal(["unseen"], (await _client.Run(B, key, "GET")).Done());
+        },
+        settings: "kv-store.cluster.policy = lww");
+
+    [Fact]
     public void A_bucket_that_needs_no_majority_is_writable_on_a_single_node() => Run(
         async () =>
         {

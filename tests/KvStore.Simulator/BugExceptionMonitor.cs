@@ -23,7 +23,8 @@ internal sealed class BugExceptionMonitor : IDisposable
     {
         if (Environment.CurrentManagedThreadId == _thread
             && thrown.Exception is InvariantViolationException or NullReferenceException or KeyNotFoundException
-                or IndexOutOfRangeException or ArgumentException or OverflowException or UnreachableException)
+                or IndexOutOfRangeException or ArgumentException or OverflowException or UnreachableException
+                or KvStore.Storage.Invariants.InvariantViolationException)
             First ??= $"{thrown.Exception.GetType().Name}: {thrown.Exception.Message}\n"
                 + $"{new StackTrace(skipFrames: 1, fNeedFileInfo: true)}";
     }

@@ -107,7 +107,7 @@ internal static class DataCommands
                 var strong = await StrongKeyVerbs.Find(client, options.Bucket);
                 var expected = StrongKeyVerbs.Version(strong, parsed.GetValue(version), seen);
                 options = options with { Quorum = await request.QuorumOf(parsed, client, options.Bucket) };
-                // The client would take an empty context for none, and delete a value that was written after the read.
+                // An empty context covers nothing. As a condition, it tells the user if the key has been written since.
                 if (strong is null && token is { IsNone: true }) seen = token;
                 if (seen is { } read)
                     return await Write(

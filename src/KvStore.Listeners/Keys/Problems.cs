@@ -128,8 +128,8 @@ internal static class Problems
 
     public static string Why(CommandFailure reason) => reason switch
     {
-        CommandFailure.TooFewPrimaries => "too few of the key's primaries can be reached, or answered in time",
-        CommandFailure.Contention => "competing requests for the key interrupted this one until the deadline",
+        CommandFailure.TooFewPrimaries => "too few of the key's primaries can be reached, have disk space, or answered in time",
+        CommandFailure.Contention => "other requests have delayed this one until its deadline",
         CommandFailure.StaleRing => "the ring has just changed",
         CommandFailure.Unreachable => "the node that was to run the command can't be reached",
         CommandFailure.TooLarge => "the key with all its siblings would be too large",
@@ -144,7 +144,7 @@ internal static class Problems
     private static string Why(StrongFailure reason) => reason switch
     {
         StrongFailure.NoMajority => "no majority of the key's replicas answered in time",
-        StrongFailure.Contention => "competing requests for the key interrupted this one until the deadline",
+        StrongFailure.Contention => "other requests have delayed this one until its deadline",
         StrongFailure.StaleRing => "the ring has just changed",
         StrongFailure.TooManyChangesSince => "the key has had too many changes to tell whether the first try was one of them",
         _ => throw new UnreachableException(),

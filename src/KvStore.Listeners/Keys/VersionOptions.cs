@@ -14,6 +14,9 @@ internal sealed record VersionOptions(BucketDefinition Bucket)
     /// <summary>The token of the read that the write is based on; empty without one.</summary>
     public ReadOnlyMemory<byte> Context { get; init; }
 
+    /// <summary>Whether the client has given a context, and it is the empty one of a key that was never written.</summary>
+    public bool SawNothing { get; init; }
+
     /// <summary>
     /// Outside strong buckets: whether the key must match the context exactly or, without a context, have no value.
     /// </summary>

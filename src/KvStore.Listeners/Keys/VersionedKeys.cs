@@ -40,6 +40,9 @@ internal sealed class VersionedKeys(KeyValueGateway gateway)
             return await Do(key, CommandOf(value, options.Expected) with { ExpiresAt = options.ExpiresAt }, options, cancelled);
         }
         if (options.Expected is not null) return NoExpectation;
+
+        // An lww bucket would take the empty context for none, and delete a value that was written after the read.
+        if (value is null && options.SawNothing) return new Versions([], default, Version: null, default);
         var put = gateway.Put(key, value) with
         {
             Quorum = options.Quorum,

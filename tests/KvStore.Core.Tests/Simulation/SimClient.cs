@@ -81,7 +81,7 @@ internal sealed class SimClient(SimWorld world, ulong session, TimeSpan end)
         var record = new WriteRecord(id, key, isDelete, past, world.Now)
         {
             Context = context.Seen,
-            Supersedes = mode == WriteMode.Overwrite || world.Options.Policy == ConflictPolicy.LastWriterWins,
+            Supersedes = WriteRequest.Overwrites(mode, world.Options.Policy, isDelete && !context.Seen.IsEmpty),
             ExpiresAt = expires ? (long)(world.Now + world.Milliseconds(3_000, 40_000)).TotalMilliseconds : 0,
         };
         world.History.Writes.Add(id, record);

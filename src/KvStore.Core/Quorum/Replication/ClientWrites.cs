@@ -258,6 +258,10 @@ internal sealed class ClientWrites(ReplicaOptions options, RequestTable requests
         // Any other write supersedes only what its client has seen. It would otherwise discard a concurrent write unseen.
         if (write.IsOverwrite)
             context = context.Join(held.Context);
+
+        // In an lww bucket, only a delete with a context is no overwrite. With a new timestamp, it would hide unseen writes.
+        if (!write.IsOverwrite && write.Policy == ConflictPolicy.LastWriterWins)
+            stamp = write.Context.Latest;
         var version = new Sibling(dot, write.IsDelete ? default : write.Value, write.IsDelete)
         {
             Request = write.Request, Timestamp = stamp, ExpiresAt = write.IsDelete ? 0 : write.ExpiresAt,

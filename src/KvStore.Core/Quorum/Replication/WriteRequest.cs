@@ -42,7 +42,7 @@ internal sealed record WriteRequest
     public WriteMode Mode { get; init; }
 
     /// <summary>Whether it supersedes every version that is known, whatever its context covers.</summary>
-    public bool IsOverwrite => Overwrites(Mode, Policy);
+    public bool IsOverwrite => Overwrites(Mode, Policy, deletesWithContext: IsDelete && !Context.Seen.IsEmpty);
 
     /// <summary>Whether another primary checks the overwrite, which also needs a complete copy at the leader.</summary>
     public bool IsConditional { get; init; }
@@ -104,6 +104,6 @@ internal sealed record WriteRequest
     }
 
     /// <inheritdoc cref="IsOverwrite"/>
-    public static bool Overwrites(WriteMode mode, ConflictPolicy policy) =>
-        mode == WriteMode.Overwrite || policy == ConflictPolicy.LastWriterWins;
+    public static bool Overwrites(WriteMode mode, ConflictPolicy policy, bool deletesWithContext) =>
+        mode == WriteMode.Overwrite || (policy == ConflictPolicy.LastWriterWins && !deletesWithContext);
 }

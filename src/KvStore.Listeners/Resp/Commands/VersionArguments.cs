@@ -74,6 +74,7 @@ internal static class VersionArguments
         {
             Quorum = given.Keys.Any(IsOfQuorum) ? quorum : null,
             Context = context,
+            SawNothing = context.IsEmpty && given.ContainsKey("CONTEXT"),
             ExpiresAt = expiresAt,
             TimeToLive = units is ["EX" or "PX"] ? expiresAt - now : 0,
             Expected = expected,

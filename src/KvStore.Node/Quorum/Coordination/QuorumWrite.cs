@@ -39,6 +39,8 @@ internal sealed class QuorumWrite(PreferenceList preferenceList, Quorum quorum, 
 
     private ClientProtocol.Put Put => write.Put;
 
+    private bool DeletesWithContext => Put is { Value: null, Mode: WriteMode.WithContext } && !write.Context.Seen.IsEmpty;
+
     public override void OnStart()
     {
         var check = ChooseCheck();
@@ -118,9 +120,17 @@ internal sealed class QuorumWrite(PreferenceList preferenceList, Quorum quorum, 
         Read(readsVersions: true);
     }
 
+    /// <summary>A write must be later than those of earlier leaders, unless it takes the timestamp of what it deletes.</summary>
+    private CausalContext ContextAfterEarlierTerms()
+    {
+        var keepsTimestamp = DeletesWithContext && write.Bucket.Conflicts == ConflictPolicy.LastWriterWins;
+        var isBehind = Mandate?.Latest > write.Context.Latest;
+        return isBehind && !keepsTimestamp ? write.Context with { Latest = Mandate!.Latest } : write.Context;
+    }
+
     private OverwriteCheck ChooseCheck()
     {
-        if (!WriteRequest.Overwrites(Put.Mode, write.Bucket.Conflicts)) return OverwriteCheck.None;
+        if (!WriteRequest.Overwrites(Put.Mode, write.Bucket.Conflicts, DeletesWithContext)) return OverwriteCheck.None;
         var view = new PartitionView(PreferenceList, Node.IsRoutable, Node.IsSlow, Now);
         var check = OverwriteChecks.Choose(view, Quorum, hasTerm: Mandate is not null, Owner.IsHealthy(PreferenceList));
 
@@ -160,7 +170,7 @@ internal sealed class QuorumWrite(PreferenceList preferenceList, Quorum quorum, 
         IsDelete = Put.Value is null,
         Mode = Put.Mode,
         RefusesObjects = !Put.ReplacesObjects,
-        Context = Mandate?.Latest > write.Context.Latest ? write.Context with { Latest = Mandate.Latest } : write.Context,
+        Context = ContextAfterEarlierTerms(),
         Policy = write.Bucket.Conflicts,
         StartBy = Put.StartBy ?? Deadline,
         ExpiresAt = write.Bucket.DefaultTtl is null ? Put.ExpiresAt : write.Bucket.ExpiryOf(Put.ExpiresAt, Node.Clock.Now),

@@ -54,6 +54,16 @@ public sealed class KeyCommandsSpec : IAsyncLifetime, IDisposable
         ("GET k", "$1 x"));
 
     [Fact]
+    public async Task A_delete_with_the_empty_context_of_a_new_key_deletes_nothing_in_an_lww_bucket()
+    {
+        await Answers("lww", ("SET k unseen", "+OK"));
+        Assert.StartsWith("*", await Ask("lww", "KV.DEL k CONTEXT "), StringComparison.Ordinal);
+        await Answers("lww", ("GET k", "$6 unseen"));
+        await Ask("lww", "KV.DEL k");
+        await Answers("lww", ("GET k", "$-1"));
+    }
+
+    [Fact]
     public async Task Increments_at_the_same_time_all_count_in_a_strong_bucket()
     {
         var answers = await Task.WhenAll(Enumerable.Range(0, 20).Select(_ => Ask("strong", "INCR hits")));
@@ -65,6 +75,7 @@ public sealed class KeyCommandsSpec : IAsyncLifetime, IDisposable
         ImmutableArray<BucketDefinition> buckets =
         [
             BucketDefinition.Default(1),
+            new(BucketName.Create("lww"), RingEpoch.None, BucketPolicy.LastWriterWins, Quorum.OfMajorities(1), DefaultTtl: null),
             new(Strong, RingEpoch.None, BucketPolicy.Strong, Quorum.OfMajorities(1, sloppy: false), DefaultTtl: null),
         ];
         var node = await TestNodes.Start(_system, buckets: new BucketCatalogue(buckets, []));
