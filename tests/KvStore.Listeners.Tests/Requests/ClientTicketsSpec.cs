@@ -53,7 +53,10 @@ public sealed class ClientTicketsSpec : ActorSpec
         var waiting = other.TakeBytes(Large).AsTask();
         Assert.False(waiting.IsCompleted);
 
+
+        // The sender takes one jump of the clock for a pause of its node, and waits a little longer.
         Clock.Advance(2 * Budget);
+        Clock.Advance(Budget);
 
         Assert.True(await waiting.WaitAsync(HangGuard.Timeout));
         Assert.Equal(0, _gate.Load);

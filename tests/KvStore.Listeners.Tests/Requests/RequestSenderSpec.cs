@@ -4,9 +4,12 @@ using KvStore.Commands;
 using KvStore.Commands.Codecs;
 using KvStore.Core.Calls;
 using KvStore.Core.Identity;
+using KvStore.Core.Routing;
 using KvStore.Listeners.Keys;
 using KvStore.Listeners.Requests;
+using KvStore.Listeners.Runtime;
 using KvStore.Wire;
+using Microsoft.Extensions.Time.Testing;
 
 namespace KvStore.Listeners.Tests.Requests;
 
@@ -67,6 +70,23 @@ public sealed class RequestSenderSpec : ActorSpec
     public async Task A_timeout_returns_null() =>
         Assert.Null(
             await new PortSender(TestActor, TimeSpan.Zero).Run(Hits, Increment(), TimeSpan.FromMilliseconds(1), default));
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task After_a_pause_of_the_node_an_overdue_command_waits_briefly_for_its_unread_reply(bool isAnswered)
+    {
+        var time = new FakeTimeProvider();
+        var sender = new PortSender(TestActor, TimeSpan.Zero, ListenerRuntime.Machine with { Time = time });
+        var sent = sender.Run(Hits, Increment(), TimeSpan.FromSeconds(5), default);
+        var request = ExpectMsg<ClientProtocol.RunCommand>(Long);
+
+        time.Advance(TimeSpan.FromSeconds(6));
+        if (isAnswered) LastSender.Tell(new ClientProtocol.Busy(request.Request));
+        else time.Advance(2 * RequestAttempts.Grace);
+
+        Assert.Equal(isAnswered ? new ClientProtocol.Busy(request.Request) : null, await sent);
+    }
 
     private static ReadOnlyMemory<byte> Increment() =>
         InvocationCodec.Encode(new Invocation("INCR", [Encoding.ASCII.GetBytes("hits")]));
