@@ -1,3 +1,4 @@
+using KvStore.Cli.Commands;
 using KvStore.Cli.LocalCluster;
 using KvStore.Transport.Processes;
 
@@ -24,6 +25,19 @@ public sealed class ClusterDirectorySpec : IDisposable
         Assert.Equal(3, directory.Load()!.Nodes.Count);
         directory.Save(ClusterLayout.New(nodes: 1, portOffset: 0, hasTls: false));
         Assert.Equal([$"{_folder}/cluster.json"], Directory.GetFileSystemEntries(_folder, "cluster.json*"));
+    }
+
+    [Fact]
+    public async Task A_join_is_refused_while_another_one_is_starting_its_node()
+    {
+        var directory = ClusterDirectory.At(_folder);
+        var layout = ClusterLayout.New(nodes: 3, portOffset: 0, hasTls: false);
+        using var other = directory.ClaimNextNode();
+
+        var refusal = await Assert.ThrowsAsync<CliException>(
+            () => MembershipCommands.StartJoiningNode(directory, layout, endpoint: null!, status: default, site: null, default));
+
+        Assert.StartsWith("another command is starting a new node", refusal.Message, StringComparison.Ordinal);
     }
 
     /// <summary>Two commands each start a node. kv down would otherwise miss the first one.</summary>

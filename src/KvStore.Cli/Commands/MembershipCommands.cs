@@ -173,8 +173,9 @@ internal static class MembershipCommands
         ClusterDirectory directory, ClusterLayout layout,
         NodeHttpClient endpoint, JsonElement status, string? site, CancellationToken cancelled)
     {
+        using var claim = directory.ClaimNextNode();
         var address = status.GetProperty("address").GetString()!;
-        layout = layout.WithJoiningNode(
+        layout = (directory.Load() ?? layout).WithJoiningNode(
             address[(address.IndexOf('@', StringComparison.Ordinal) + 1)..], out var joiningNode, site);
         LocalPorts.RequireFree([joiningNode], LocalPorts.StopTheOther);
         directory.WriteNodeFiles(layout);

@@ -21,7 +21,8 @@ internal sealed class ClusterDirectory
     /// <summary>The default directory name.</summary>
     private const string OwnName = ".kv";
 
-    private const string LayoutName = "cluster.json", LockName = "cluster.lock", RestorePlanName = "restore-plan.json";
+    private const string LayoutName = "cluster.json", RestorePlanName = "restore-plan.json";
+    private const string LockName = "cluster.lock", JoinLockName = "join.lock";
 
     private const int LockAttempts = 1000;
     private static readonly TimeSpan LockPause = TimeSpan.FromMilliseconds(20);
@@ -96,6 +97,21 @@ internal sealed class ClusterDirectory
         using var exclusive = LockLayout();
         var running = Load()?.Nodes.Where(node => node.Process.IsRunning) ?? [];
         Replace(LayoutFile, JsonSerializer.Serialize(running.Aggregate(cluster, WithProcessOf), Indented));
+    }
+
+    /// <summary>Two joins would choose the same folder, and the one that fails would delete the other's data.</summary>
+    /// <exception cref="CliException">Another command is starting a new node.</exception>
+    public IDisposable ClaimNextNode()
+    {
+        try
+        {
+            return RealFileSystem.Instance.Lock(System.IO.Path.Combine(Path, JoinLockName));
+        }
+        catch (StoreLockedException)
+        {
+            throw new CliException(
+                ExitCode.Failed, "another command is starting a new node; nothing was done. Try again when it has finished.");
+        }
     }
 
     /// <summary>Ends the playground's network partition, and reconnects all sites.</summary>
