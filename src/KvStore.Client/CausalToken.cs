@@ -34,10 +34,10 @@ public readonly struct CausalToken : IEquatable<CausalToken>
     internal bool SawNothing { get; }
 
     /// <summary>The same token, which does not count as omitted if it is empty.</summary>
-    internal CausalToken AsGiven => FromBytes(_bytes);
+    internal CausalToken AsGiven => new(_bytes, sawNothing: IsNone);
 
     /// <summary>Recreates a token from its bytes. The node that receives it validates it.</summary>
-    public static CausalToken FromBytes(ReadOnlyMemory<byte> bytes) => new(bytes, sawNothing: bytes.IsEmpty);
+    public static CausalToken FromBytes(ReadOnlyMemory<byte> bytes) => new(bytes);
 
     /// <summary>Returns whether both tokens have the same bytes.</summary>
     public static bool operator ==(CausalToken left, CausalToken right) => left.Equals(right);

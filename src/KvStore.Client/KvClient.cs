@@ -257,7 +257,8 @@ public sealed partial class KvClient : IAsyncDisposable, IDisposable
 
     /// <summary>
     /// Deletes the versions that the context covers. Without a context, deletes whatever the coordinating replica holds at that
-    /// time, of any type. A concurrent write survives. The context of a read that found no version deletes nothing.
+    /// time, of any type. A concurrent write survives. The empty context of a result, such as that of a key that was never
+    /// written, deletes nothing: the status is <see cref="WriteStatus.Mismatch"/> if the key has a value.
     /// </summary>
     /// <param name="key">1 to 2,048 bytes.</param>
     /// <param name="context">The causal context of the read that the delete is based on.</param>
@@ -266,7 +267,10 @@ public sealed partial class KvClient : IAsyncDisposable, IDisposable
     public Task<WriteResult> DeleteAsync(Key key, CausalToken context = default, PutOptions? options = null,
         CancellationToken cancellationToken = default)
     {
-        if (context.SawNothing) return Task.FromResult(new WriteResult { Status = WriteStatus.Done });
+        // A node would take the empty context for none, and delete a value that was written after the read.
+        if (context.SawNothing)
+            return DeleteIfUnchangedAsync(key, context, options is null ? null : options with { Quorum = null, Session = null },
+                cancellationToken);
         var mode = context.IsNone ? WriteMode.Overwrite : WriteMode.WithContext;
         return Write(key, null, mode, context, options, cancellationToken);
     }

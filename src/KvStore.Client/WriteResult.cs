@@ -8,7 +8,10 @@ public sealed record WriteResult
     /// <summary>Done, not done, or unknown.</summary>
     public required WriteStatus Status { get; init; }
 
-    /// <summary>The coordinating replica's causal context after the write, for a later write based on this one.</summary>
+    /// <summary>
+    /// The causal context for a later write based on this one. If the key has a sibling that the writer has not read, it is the
+    /// context that was passed, so the later write replaces neither value. Read the key to resolve them.
+    /// </summary>
     public CausalToken Context { get => field.AsGiven; init; }
 
     /// <summary>The counts of the replicas that acknowledged the write.</summary>

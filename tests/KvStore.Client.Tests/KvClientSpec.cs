@@ -54,12 +54,44 @@ public sealed class KvClientSpec(SmallCluster cluster) : IClassFixture<SmallClus
         var saved = JsonSerializer.Serialize((await _client.GetAsync("cart", get)).Context);
         Assert.True((await _client.OverwriteAsync("cart", "unseen", put)).IsDone);
 
-        Assert.True((await _client.DeleteAsync("cart", JsonSerializer.Deserialize<CausalToken>(saved), put)).IsDone);
+        var deleted = await _client.DeleteAsync("cart", JsonSerializer.Deserialize<CausalToken>(saved), put);
+        await _client.DeleteAsync("cart", deleted.Context, put);
 
+        Assert.Equal(existed ? WriteStatus.Done : WriteStatus.Mismatch, deleted.Status);
         var read = await _client.GetAsync("cart", get);
         Assert.Equal("unseen", read.TextOrNull);
         Assert.True((await _client.DeleteAsync("cart", read.Context, put)).IsDone);
         Assert.Equal(ReadStatus.Absent, (await _client.GetAsync("cart", get)).Status);
+    }
+
+    [Fact]
+    public async Task The_context_of_a_write_covers_it_but_no_sibling_that_the_writer_has_not_read()
+    {
+        var first = await _client.PutAsync("draft", "1");
+        var second = await _client.PutAsync("draft", "2", first.Context);
+        Assert.Equal("2", (await _client.GetAsync("draft")).TextOrNull);
+        Assert.True((await _client.OverwriteAsync("draft", "unseen")).IsDone);
+
+        var third = await _client.PutAsync("draft", "3", second.Context);
+        Assert.True((await _client.PutAsync("draft", "4", third.Context)).IsDone);
+
+        var read = await _client.GetAsync("draft");
+        Assert.Contains("unseen", read.Siblings.Select(value => Encoding.UTF8.GetString(value.Span)));
+    }
+
+    [Fact]
+    public async Task A_counter_that_has_survived_a_stale_delete_is_deleted_by_a_client_that_has_read_it()
+    {
+        await _client.IncrementAsync("visits");
+        var stale = await _client.GetAsync("visits");
+        await _client.IncrementAsync("visits");
+        var current = await _client.GetAsync("visits");
+
+        Assert.True((await _client.DeleteAsync("visits", stale.Context)).IsDone);
+        Assert.Equal("2", (await _client.GetAsync("visits")).TextOrNull);
+        Assert.True((await _client.DeleteAsync("visits", current.Context)).IsDone);
+
+        Assert.Equal(ReadStatus.Absent, (await _client.GetAsync("visits")).Status);
     }
 
     [Fact]

@@ -1,3 +1,6 @@
+using KvStore.Core.Identity;
+using KvStore.Core.Objects;
+
 namespace KvStore.Core.Causality;
 
 /// <summary>
@@ -23,6 +26,20 @@ internal sealed record CausalContext(VersionVector Seen, HybridTimestamp Latest)
         var context = Of(set);
         var expired = (ulong)SiblingView.CountExpired(set, wallMilliseconds);
         return expired == 0 ? context : context with { Latest = new HybridTimestamp(context.Latest.Value + expired) };
+    }
+
+    /// <summary>
+    /// Returns the context of the holder of this one, after its write has left a state. A version vector cannot cover that write
+    /// without the earlier ones, so it stays the same if another value remains, which the next write would otherwise discard.
+    /// </summary>
+    public CausalContext AfterWrite(Dot? written, SiblingSet state)
+    {
+        foreach (var version in ObjectView.Flatten(state).Siblings)
+        {
+            if (!version.IsTombstone && version.Dot != written) return this;
+        }
+
+        return Of(state);
     }
 
     /// <summary>The <see cref="Latest"/> of a state's context.</summary>

@@ -27,14 +27,17 @@ internal static class ObjectWrites
             stays: sibling => sibling.IsTotal || (sibling.Type == ObjectType.Bytes && !context.Covers(sibling.Dot)));
 
     /// <summary>
-    /// As <see cref="Replace"/>, but a counter value that the writer has not seen stays as a string sibling, under the second
-    /// dot.
+    /// As <see cref="Replace"/>, but a counter value that the writer has not seen stays: after a delete as it is, and
+    /// otherwise as a string sibling under the second dot.
     /// </summary>
     public static SiblingSet Put(SiblingSet held, VersionVector context, Sibling version, Dot second)
     {
         if (held.IsPlain || !held.Discard(context).Any() || ObjectView.HeadOf(held) is not null
             || new Counter(held).Value is null)
             return Replace(held, context, version);
+
+        // Under a new dot, the value would also survive the delete of a client that has read it.
+        if (version.IsTombstone) return SiblingSet.Wrap(held.Context.With(second), held.Siblings.ToArray()).With(held.Cells);
         var count = ObjectView.Flatten(held).Siblings[0];
         var written = Replace(held, context.Join(held.Context), version);
         return Replace(

@@ -181,7 +181,7 @@ internal sealed class QuorumWrite(PreferenceList preferenceList, Quorum quorum, 
         : new ClientProtocol.PutDone(Put.Request, outcome.Result, outcome.Reason, outcome.Refusal, outcome.Tally, outcome.Dot)
         {
             Context = Put.WantsContext && outcome.State is { } state
-                ? Node.Contexts.Seal(Put.Key, CausalContext.Of(state))
+                ? Node.Contexts.Seal(Put.Key, write.Context.AfterWrite(outcome.Dot, state))
                 : default,
         };
 
