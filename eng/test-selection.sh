@@ -3,11 +3,11 @@
 # The projects, by how they use the machine. The longest come first.
 simulator=KvStore.Simulator.Tests
 # These only compute.
-computing=(KvStore.Core.Tests KvStore.Storage.Tests KvStore.Commands.Tests KvStore.Wire.Tests KvStore.Conventions.Tests
-  KvStore.Tables.Tests KvStore.Data.Tests)
+computing=(KvStore.Core.Tests KvStore.Storage.Tests KvStore.Redis.Commands.Tests KvStore.Wire.Tests KvStore.Conventions.Tests
+  KvStore.DynamoDb.Tables.Tests KvStore.Data.Tests)
 # These run actors in their own process, and often wait for timers and sockets.
 waiting=(KvStore.Listeners.Tests KvStore.Cli.Tests KvStore.Client.Tests KvStore.Node.Tests KvStore.Hosting.Tests
-  KvStore.DynamoDb.Tests KvStore.Transport.Tests KvStore.Persistence.Tests KvStore.Compatibility.Tests KvStore.Console.Tests)
+  KvStore.DynamoDb.Server.Tests KvStore.Transport.Tests KvStore.Persistence.Tests KvStore.Compatibility.Tests KvStore.Console.Tests)
 # These start node processes, one cluster at a time.
 exclusive=(KvStore.Smoke.Tests KvStore.EndToEnd.Tests KvStore.Packages.Tests KvStore.Containers.Tests)
 

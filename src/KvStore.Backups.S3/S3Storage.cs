@@ -7,8 +7,8 @@ using Amazon.Runtime.CredentialManagement;
 using Amazon.Runtime.Internal;
 using Amazon.S3;
 using Amazon.S3.Model;
-using KvStore.Data.Archives;
-using KvStore.Data.Backups;
+using KvStore.Backups.Continuous;
+using KvStore.Backups.Full;
 
 namespace KvStore.Backups.S3;
 

@@ -1,12 +1,14 @@
 using System.CommandLine;
 using System.CommandLine.Invocation;
+using KvStore.Cli.Backups.Restore;
 using KvStore.Cli.Commands;
 using KvStore.Cli.Demo;
-using KvStore.Cli.Exports;
 using KvStore.Cli.Help;
 using KvStore.Cli.LocalCluster;
 using KvStore.Cli.Output;
+using KvStore.Cli.Shell;
 using KvStore.Cli.ShellCompletion;
+using KvStore.Cli.Transfer;
 
 namespace KvStore.Cli;
 

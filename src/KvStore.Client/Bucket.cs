@@ -1,8 +1,8 @@
 using System.Diagnostics.CodeAnalysis;
 using KvStore.Client.Requests;
 using KvStore.Client.Typed;
-using KvStore.Commands.Calls;
 using KvStore.Core.Identity;
+using KvStore.Redis.Commands.Calls;
 using KvStore.Transport;
 using static KvStore.Client.Requests.CheckedArguments;
 

@@ -1,11 +1,11 @@
 using KvStore.Client.Diagnostics;
 using KvStore.Client.Requests;
-using KvStore.Commands;
-using KvStore.Commands.Codecs;
-using KvStore.Commands.Transactions;
 using KvStore.Core.Calls;
 using KvStore.Core.Identity;
 using KvStore.Core.SortedRows;
+using KvStore.Redis.Commands;
+using KvStore.Redis.Commands.Codecs;
+using KvStore.Redis.Commands.Transactions;
 using KvStore.Wire;
 
 namespace KvStore.Client;

@@ -1,12 +1,12 @@
 using System.Runtime.CompilerServices;
 using KvStore.Client.Requests;
-using KvStore.Commands;
-using KvStore.Commands.Calls;
-using KvStore.Commands.Codecs;
 using KvStore.Core.Identity;
 using KvStore.Core.Objects;
 using KvStore.Core.RollingUpgrade;
 using KvStore.Core.StrongCalls;
+using KvStore.Redis.Commands;
+using KvStore.Redis.Commands.Calls;
+using KvStore.Redis.Commands.Codecs;
 using KvStore.Transport;
 using static KvStore.Client.Requests.CheckedArguments;
 

@@ -1,11 +1,11 @@
 using System.Diagnostics.CodeAnalysis;
 using Akka.Actor;
 using KvStore.Client.Requests;
-using KvStore.Commands;
-using KvStore.Commands.Calls;
-using KvStore.Commands.Codecs;
-using KvStore.Commands.Strings;
 using KvStore.Core.Identity;
+using KvStore.Redis.Commands;
+using KvStore.Redis.Commands.Calls;
+using KvStore.Redis.Commands.Codecs;
+using KvStore.Redis.Commands.Strings;
 using KvStore.Transport;
 using static KvStore.Client.Requests.CheckedArguments;
 

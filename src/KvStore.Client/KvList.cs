@@ -1,7 +1,7 @@
-using KvStore.Commands;
-using KvStore.Commands.Calls;
 using KvStore.Core.Identity;
 using KvStore.Core.Objects;
+using KvStore.Redis.Commands;
+using KvStore.Redis.Commands.Calls;
 
 namespace KvStore.Client;
 

@@ -1,9 +1,9 @@
 using System.Runtime.CompilerServices;
 using KvStore.Client.Requests;
-using KvStore.Commands;
-using KvStore.Commands.Calls;
 using KvStore.Core.Identity;
 using KvStore.Core.Objects;
+using KvStore.Redis.Commands;
+using KvStore.Redis.Commands.Calls;
 
 namespace KvStore.Client;
 

@@ -1,6 +1,6 @@
-using KvStore.Commands.Calls;
 using KvStore.Core.Identity;
 using KvStore.Core.Objects;
+using KvStore.Redis.Commands.Calls;
 
 namespace KvStore.Client;
 

@@ -2,7 +2,7 @@ using System.Text;
 using System.Text.Json.Serialization;
 using KvStore.Client.Json;
 using KvStore.Client.Requests;
-using KvStore.Commands;
+using KvStore.Redis.Commands;
 
 namespace KvStore.Client;
 

@@ -1,7 +1,7 @@
 using System.Buffers.Binary;
 using KvStore.Storage;
 
-namespace KvStore.Data.Backups;
+namespace KvStore.Data;
 
 /// <summary>The record that gives the following writes of a commit log their stamp.</summary>
 /// <param name="Stamp">Higher than that of the log's previous mark.</param>

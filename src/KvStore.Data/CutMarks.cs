@@ -2,7 +2,7 @@ using KvStore.Core.Clocks;
 using KvStore.Storage;
 using KvStore.Storage.Commits;
 
-namespace KvStore.Data.Backups;
+namespace KvStore.Data;
 
 /// <summary>
 /// A node's stamps: those that its messages carry, and the marks in its commit log. It has no timer, so an idle node writes

@@ -92,10 +92,10 @@ internal static class DataKeys
     /// <summary>The time and progress of the last scrub.</summary>
     public static ReadOnlySpan<byte> Scrub => ScrubKey;
 
-    /// <summary>The last <see cref="Backups.CutMark"/>.</summary>
+    /// <summary>The last <see cref="CutMark"/>.</summary>
     public static ReadOnlySpan<byte> Mark => MarkKey;
 
-    /// <summary>The progress of the continuous backups: a <see cref="Backups.FollowerTable"/>.</summary>
+    /// <summary>The progress of the continuous backups: a <see cref="FollowerTable"/>.</summary>
     public static ReadOnlySpan<byte> Followers => FollowersKey;
 
     /// <summary>The first start that the <see cref="StartHistory"/> checks.</summary>

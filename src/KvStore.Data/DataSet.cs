@@ -2,7 +2,6 @@ using System.Buffers.Binary;
 using System.Text;
 using KvStore.Core.Identity;
 using KvStore.Core.Replication;
-using KvStore.Data.Backups;
 using KvStore.Storage;
 using KvStore.Storage.Vfs;
 

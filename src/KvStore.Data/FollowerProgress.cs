@@ -1,4 +1,4 @@
-namespace KvStore.Data.Backups;
+namespace KvStore.Data;
 
 /// <summary>What a continuous backup last told a node.</summary>
 /// <param name="Name">The name under which it reads the commit log.</param>

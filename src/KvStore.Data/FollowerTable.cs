@@ -1,7 +1,7 @@
 using System.Text.Json;
 using KvStore.Storage;
 
-namespace KvStore.Data.Backups;
+namespace KvStore.Data;
 
 /// <summary>
 /// The progress of the continuous backups. It is stored, and outlives the retention of the log, so that a dead backup is reported
@@ -9,6 +9,13 @@ namespace KvStore.Data.Backups;
 /// </summary>
 internal sealed class FollowerTable(LsmStore store)
 {
+    private static readonly JsonSerializerOptions Json = new()
+    {
+        PropertyNamingPolicy = JsonNamingPolicy.SnakeCaseLower,
+        RespectNullableAnnotations = true,
+        RespectRequiredConstructorParameters = true,
+    };
+
     private volatile FollowerProgress[] _all = Load(store);
 
     public IReadOnlyList<FollowerProgress> All => _all;
@@ -28,7 +35,7 @@ internal sealed class FollowerTable(LsmStore store)
     private void Save(FollowerProgress[] all, Durability durability)
     {
         Array.Sort(all, static (left, right) => string.CompareOrdinal(left.Name, right.Name));
-        var bytes = JsonSerializer.SerializeToUtf8Bytes(all, BackupJson.Options);
+        var bytes = JsonSerializer.SerializeToUtf8Bytes(all, Json);
         store.Put(DataKeys.Followers, bytes, new WriteOptions { Durability = durability, UsesReserve = true }).ThrowIfRefused();
         _all = all;
     }
@@ -38,7 +45,7 @@ internal sealed class FollowerTable(LsmStore store)
         try
         {
             return store.Get(DataKeys.Followers) is { } bytes
-                ? JsonSerializer.Deserialize<FollowerProgress[]>(bytes, BackupJson.Options) ?? []
+                ? JsonSerializer.Deserialize<FollowerProgress[]>(bytes, Json) ?? []
                 : [];
         }
         catch (Exception problem) when (problem is CorruptionException or JsonException)

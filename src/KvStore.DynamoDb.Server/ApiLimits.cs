@@ -1,4 +1,4 @@
-namespace KvStore.DynamoDb;
+namespace KvStore.DynamoDb.Server;
 
 /// <summary>DynamoDB's limits on requests, replies and table definitions.</summary>
 internal static class ApiLimits

@@ -1,6 +1,6 @@
 using Microsoft.AspNetCore.Http;
 
-namespace KvStore.Listeners.DynamoDb;
+namespace KvStore.DynamoDb.Server;
 
 /// <summary>The headers with which a browser lets a page of an allowed origin send requests and read their replies.</summary>
 internal static class CorsHeaders

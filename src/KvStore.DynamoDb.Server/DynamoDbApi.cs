@@ -1,22 +1,22 @@
 using System.Collections.Frozen;
 using KvStore.Core.Accounts;
-using KvStore.DynamoDb.Administration;
-using KvStore.DynamoDb.Logins;
-using KvStore.DynamoDb.Operations;
-using KvStore.DynamoDb.Protocol;
-using KvStore.DynamoDb.Statements;
-using KvStore.DynamoDb.Streams;
+using KvStore.DynamoDb.Server.Administration;
+using KvStore.DynamoDb.Server.Logins;
+using KvStore.DynamoDb.Server.Operations;
+using KvStore.DynamoDb.Server.Protocol;
+using KvStore.DynamoDb.Server.Statements;
+using KvStore.DynamoDb.Server.Streams;
+using KvStore.DynamoDb.Tables.Errors;
+using KvStore.DynamoDb.Tables.Transactions;
+using KvStore.DynamoDb.Tables.Validation;
 using KvStore.Node;
 using KvStore.Node.Accounts;
 using KvStore.Node.Memory;
 using KvStore.Node.Overload;
 using KvStore.Node.Tables;
-using KvStore.Tables.Errors;
-using KvStore.Tables.Transactions;
-using KvStore.Tables.Validation;
 using Microsoft.AspNetCore.Http;
 
-namespace KvStore.DynamoDb;
+namespace KvStore.DynamoDb.Server;
 
 /// <summary>The listener's part in a request. Each method throws the request's error to refuse it.</summary>
 internal interface IRequestGuard

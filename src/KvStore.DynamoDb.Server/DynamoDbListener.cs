@@ -1,25 +1,24 @@
 using System.Net;
 using Akka.Event;
-using KvStore.DynamoDb;
-using KvStore.DynamoDb.Administration;
-using KvStore.DynamoDb.Protocol;
-using KvStore.Listeners.Http;
-using KvStore.Listeners.Keys;
-using KvStore.Listeners.Runtime;
-using KvStore.Listeners.Settings;
+using KvStore.DynamoDb.Server.Administration;
+using KvStore.DynamoDb.Server.Protocol;
+using KvStore.DynamoDb.Tables.Errors;
 using KvStore.Node;
 using KvStore.Node.Accounts;
 using KvStore.Node.Actors;
 using KvStore.Node.Health;
 using KvStore.Node.Memory;
 using KvStore.Node.Overload;
-using KvStore.Tables.Errors;
+using KvStore.Ports.Keys;
+using KvStore.Ports.Runtime;
+using KvStore.Ports.Settings;
+using KvStore.Ports.Web;
 using KvStore.Transport.Loop;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Server.Kestrel.Core;
 using Microsoft.Extensions.DependencyInjection;
 
-namespace KvStore.Listeners.DynamoDb;
+namespace KvStore.DynamoDb.Server;
 
 /// <summary>
 /// Connects <see cref="DynamoDbApi"/> to the web application that it shares with the HTTP port, and gives it that port's guard

@@ -1,7 +1,7 @@
 using System.Diagnostics.Metrics;
 using KvStore.Node.Calls;
 
-namespace KvStore.DynamoDb;
+namespace KvStore.DynamoDb.Server;
 
 /// <summary>The metrics of the DynamoDB port, published on the meter <c>KvStore.DynamoDb</c>. Thread-safe.</summary>
 internal sealed class DynamoDbMetrics : IDisposable

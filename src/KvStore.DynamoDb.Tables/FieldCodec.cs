@@ -1,7 +1,7 @@
 using System.Text;
 using KvStore.Core.Binary;
 
-namespace KvStore.Tables;
+namespace KvStore.DynamoDb.Tables;
 
 /// <summary>Texts and lists in the tables' formats.</summary>
 internal static class FieldCodec

@@ -1,4 +1,4 @@
-namespace KvStore.Tables;
+namespace KvStore.DynamoDb.Tables;
 
 /// <summary>The limits on items, expressions and item requests. They are DynamoDB's, unless a comment says otherwise.</summary>
 internal static class ItemLimits

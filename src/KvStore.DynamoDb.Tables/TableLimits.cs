@@ -1,4 +1,4 @@
-namespace KvStore.Tables;
+namespace KvStore.DynamoDb.Tables;
 
 /// <summary>The limits on the catalogue.</summary>
 internal static class TableLimits

@@ -7,15 +7,14 @@ using Akka.Hosting;
 using KvStore.Client;
 using KvStore.Client.Connection;
 using KvStore.Hosting.Backups;
+using KvStore.Http.Palettes;
+using KvStore.Http.WebUi.History;
 using KvStore.Listeners;
-using KvStore.Listeners.Palettes;
-using KvStore.Listeners.Security;
-using KvStore.Listeners.Settings;
-using KvStore.Listeners.WebUi.History;
 using KvStore.Node;
 using KvStore.Node.Embedding;
 using KvStore.Node.Settings;
 using KvStore.Persistence.Storage;
+using KvStore.Ports.Settings;
 using KvStore.Transport;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
@@ -35,7 +34,7 @@ internal sealed class EmbeddedNode(KvStoreOptions options) : IAkkaHealthCheck
     private static readonly HiddenSettings[] Hidden =
     [
         new(nameof(KvStoreHostingExtensions.WithKvStore), "kv-store", Kv.DefaultConfig(), NodeOptionSettings.Defaults),
-        new(nameof(KvStoreHostingExtensions.WithKvStore), ConsoleListener.Section, ConsoleListener.Defaults),
+        new(nameof(KvStoreHostingExtensions.WithKvStore), ConsoleSettings.Section, ConsoleListener.Defaults),
     ];
 
     private Task<KvNode>? _ready;
@@ -55,10 +54,10 @@ internal sealed class EmbeddedNode(KvStoreOptions options) : IAkkaHealthCheck
             .StartActors((ActorSystem system, IActorRegistry _) => NamingOptions(system, Start(system)));
         foreach (var section in Hidden) section.MarkEndOfDefaults(builder);
         if (builder.Current().GetBoolean("kv-store.listeners.console.enabled"))
-            builder.AddSettings(ConsoleListener.Section, [("port", options.ConsolePort), ("password", options.Password)]);
+            builder.AddSettings(ConsoleSettings.Section, [("port", options.ConsolePort), ("password", options.Password)]);
         var given = settings.Where(setting => setting.Value is not null)
             .Select(setting => $"kv-store.{setting.Path}").ToHashSet();
-        if (options.ConsolePort is not null) given.Add($"{ConsoleListener.Section}.port");
+        if (options.ConsolePort is not null) given.Add($"{ConsoleSettings.Section}.port");
         return builder.AddSetup(new SettingNames(new NodeOptionNames(given, builder.Current(), Hidden).OptionOf));
     }
 

@@ -1,4 +1,4 @@
-using KvStore.Data.Archives;
+using KvStore.Backups.Continuous;
 
 namespace KvStore.Hosting;
 

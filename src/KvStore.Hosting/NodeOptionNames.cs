@@ -1,7 +1,7 @@
 using Akka.Configuration;
 using Akka.Remote.Hosting;
-using KvStore.Listeners.Palettes;
 using KvStore.Node;
+using KvStore.Ports.Settings;
 
 namespace KvStore.Hosting;
 
@@ -38,7 +38,7 @@ internal sealed class NodeOptionNames(IReadOnlySet<string> given, Config withOpt
         ["kv-store.tls.certificate"] = $"{nameof(KvStoreOptions.Tls)}.{nameof(KvStoreTlsOptions.Certificate)}",
         ["kv-store.tls.key"] = $"{nameof(KvStoreOptions.Tls)}.{nameof(KvStoreTlsOptions.Key)}",
         ["kv-store.tls.ca"] = $"{nameof(KvStoreOptions.Tls)}.{nameof(KvStoreTlsOptions.Authority)}",
-        [$"{ConsoleListener.Section}.port"] = nameof(KvStoreOptions.ConsolePort),
+        [$"{ConsoleSettings.Section}.port"] = nameof(KvStoreOptions.ConsolePort),
     };
 
     /// <summary>WithRemoting adds plain HOCON, so these are named whatever has set them.</summary>

@@ -1,10 +1,10 @@
 using System.Net;
-using KvStore.Listeners.Runtime;
+using KvStore.Ports.Runtime;
 using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Connections.Features;
 using Microsoft.Extensions.Logging;
 
-namespace KvStore.Listeners.Security;
+namespace KvStore.Listeners;
 
 /// <summary>
 /// A listener factory that rejects clients whose sockets would use a reserved descriptor (<see cref="FileDescriptors"/>). A

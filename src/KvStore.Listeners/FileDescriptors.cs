@@ -2,7 +2,7 @@ using System.Net.Sockets;
 using KvStore.Node.Settings;
 using KvStore.Transport.Processes;
 
-namespace KvStore.Listeners.Security;
+namespace KvStore.Listeners;
 
 /// <summary>
 /// The process's limit on open files and sockets, and the part of it that clients may not use. The storage engine must create

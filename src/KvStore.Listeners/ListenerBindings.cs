@@ -1,9 +1,10 @@
 using System.Net;
-using KvStore.Listeners.DynamoDb;
-using KvStore.Listeners.Resp;
-using KvStore.Listeners.Resp.Slots;
-using KvStore.Listeners.Resp.Sockets;
-using KvStore.Listeners.Settings;
+using KvStore.DynamoDb.Server;
+using KvStore.Ports.Security;
+using KvStore.Ports.Settings;
+using KvStore.Redis.Server;
+using KvStore.Redis.Server.Slots;
+using KvStore.Redis.Server.Sockets;
 using KvStore.Transport;
 using KvStore.Transport.Loop;
 using Microsoft.AspNetCore.Connections;
@@ -14,7 +15,7 @@ using Microsoft.AspNetCore.Server.Kestrel.Transport.Sockets;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
 
-namespace KvStore.Listeners.Security;
+namespace KvStore.Listeners;
 
 /// <summary>
 /// Binds the listeners in Kestrel. If the node has a certificate, all of them use TLS 1.2 or 1.3; otherwise none does.

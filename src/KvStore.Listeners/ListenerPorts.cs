@@ -1,8 +1,8 @@
 using System.Net;
 using System.Net.Sockets;
-using KvStore.Listeners.Settings;
+using KvStore.Ports.Settings;
 
-namespace KvStore.Listeners.Security;
+namespace KvStore.Listeners;
 
 /// <summary>
 /// Checks that the listeners' ports are available before anything is changed. The listeners open last, after the node has created

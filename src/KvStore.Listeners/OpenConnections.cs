@@ -1,6 +1,6 @@
 using Microsoft.AspNetCore.Connections;
 
-namespace KvStore.Listeners.Security;
+namespace KvStore.Listeners;
 
 /// <summary>
 /// Limits one listener's connections, including those still in the TLS handshake. An excess connection is closed silently,

@@ -1,11 +1,11 @@
 using System.Globalization;
 using Akka.Actor;
 using Akka.Event;
-using KvStore.Listeners.Settings;
+using KvStore.Ports.Settings;
 using KvStore.Transport;
 using KvStore.Wire;
 
-namespace KvStore.Listeners.Security;
+namespace KvStore.Listeners;
 
 /// <summary>
 /// Logs security warnings at startup, then repeats them: every minute for unprotected ports, and every day for a certificate or

@@ -4,6 +4,7 @@ using Akka.Remote;
 using KvStore.Core.Links;
 using KvStore.Core.Paxos;
 using KvStore.Core.Placement;
+using KvStore.DynamoDb.Tables.Calls;
 using KvStore.Node.Accounts;
 using KvStore.Node.Actors;
 using KvStore.Node.Announcements;
@@ -33,7 +34,6 @@ using KvStore.Node.Settings;
 using KvStore.Node.SizeLimits;
 using KvStore.Node.Transactions;
 using KvStore.Storage;
-using KvStore.Tables.Calls;
 using static KvStore.Node.NodeSupervisorActor;
 
 namespace KvStore.Node;

@@ -1,11 +1,12 @@
 using Akka.Actor;
 using Akka.Event;
+using KvStore.Backups.Continuous;
+using KvStore.Backups.Full;
+using KvStore.Backups.Restore;
 using KvStore.Core.Health;
 using KvStore.Core.Identity;
 using KvStore.Core.Placement;
 using KvStore.Data;
-using KvStore.Data.Archives;
-using KvStore.Data.Backups;
 using KvStore.Node.Disk;
 using KvStore.Node.Membership;
 using KvStore.Node.Restoring;

@@ -1,6 +1,4 @@
 using Akka.Actor;
-using KvStore.Commands;
-using KvStore.Commands.Codecs;
 using KvStore.Core.Calls;
 using KvStore.Core.Coordination;
 using KvStore.Core.Identity;
@@ -10,8 +8,6 @@ using KvStore.Core.Routing;
 using KvStore.Core.SizeLimits;
 using KvStore.Core.SortedRows;
 using KvStore.Core.StrongCalls;
-using KvStore.Listeners.Requests;
-using KvStore.Listeners.Runtime;
 using KvStore.Node.Announcements;
 using KvStore.Node.Calls;
 using KvStore.Node.Clocks;
@@ -21,10 +17,14 @@ using KvStore.Node.Overload;
 using KvStore.Node.Pauses;
 using KvStore.Node.PubSub;
 using KvStore.Node.Settings;
+using KvStore.Ports.Requests;
+using KvStore.Ports.Runtime;
+using KvStore.Redis.Commands;
+using KvStore.Redis.Commands.Codecs;
 using KvStore.Transport.Loop;
 using KvStore.Wire;
 
-namespace KvStore.Listeners;
+namespace KvStore.Ports;
 
 /// <summary>
 /// The listeners' access to the store. Sends each request to this node's coordinator with a request ID and a time budget, and

@@ -1,6 +1,6 @@
 using System.Diagnostics.Metrics;
 
-namespace KvStore.Listeners;
+namespace KvStore.Ports;
 
 /// <summary>The listeners' metrics, published on the meter <c>KvStore.Doors</c>. Thread-safe.</summary>
 internal sealed class ListenerMetrics : IDisposable

@@ -1,7 +1,7 @@
 using System.Reflection;
 using Akka.Actor;
 
-namespace KvStore.Listeners;
+namespace KvStore.Ports;
 
 /// <summary>The versions that a node reports.</summary>
 internal static class Release

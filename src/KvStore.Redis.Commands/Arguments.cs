@@ -1,6 +1,6 @@
-using KvStore.Commands.Numbers;
+using KvStore.Redis.Commands.Numbers;
 
-namespace KvStore.Commands;
+namespace KvStore.Redis.Commands;
 
 /// <summary>
 /// A command's arguments, indexed from 0. A missing or invalid argument throws a <see cref="RefusedException"/>.

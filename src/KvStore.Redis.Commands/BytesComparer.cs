@@ -1,4 +1,4 @@
-namespace KvStore.Commands;
+namespace KvStore.Redis.Commands;
 
 /// <summary>Compares byte strings by content.</summary>
 internal sealed class BytesComparer : IEqualityComparer<ReadOnlyMemory<byte>>

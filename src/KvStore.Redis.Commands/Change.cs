@@ -2,7 +2,7 @@ using System.Diagnostics;
 using KvStore.Core.Calls;
 using KvStore.Core.Objects;
 
-namespace KvStore.Commands;
+namespace KvStore.Redis.Commands;
 
 /// <summary>A command's change to a key. A closed set, so that the code that stores changes handles every case.</summary>
 internal abstract record Change

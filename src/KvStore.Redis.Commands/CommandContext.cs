@@ -1,11 +1,11 @@
-using KvStore.Commands.Objects;
 using KvStore.Core.Accounts;
 using KvStore.Core.Buckets;
 using KvStore.Core.Clocks;
 using KvStore.Core.PubSub;
 using KvStore.Core.SizeLimits;
+using KvStore.Redis.Commands.Objects;
 
-namespace KvStore.Commands;
+namespace KvStore.Redis.Commands;
 
 /// <summary>The inputs of a command other than its arguments and its keys' values.</summary>
 /// <param name="Now">The time in Unix milliseconds, constant for the whole command.</param>

@@ -1,6 +1,6 @@
-using KvStore.Commands.Keys;
+using KvStore.Redis.Commands.Keys;
 
-namespace KvStore.Commands;
+namespace KvStore.Redis.Commands;
 
 /// <summary>
 /// What a command has done besides producing its reply. The node passes it on once the change is acknowledged. One owner; not

@@ -1,7 +1,7 @@
 using System.Globalization;
 using KvStore.Core.Identity;
 
-namespace KvStore.Commands;
+namespace KvStore.Redis.Commands;
 
 /// <summary>
 /// Command errors, worded as in redis-server where it has an equivalent. A command that returns one has changed nothing.

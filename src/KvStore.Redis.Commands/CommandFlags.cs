@@ -1,4 +1,4 @@
-namespace KvStore.Commands;
+namespace KvStore.Redis.Commands;
 
 /// <summary>The properties of a command that do not depend on its arguments.</summary>
 [Flags]

@@ -1,7 +1,7 @@
-using KvStore.Commands.Objects;
 using KvStore.Core.Objects;
+using KvStore.Redis.Commands.Objects;
 
-namespace KvStore.Commands;
+namespace KvStore.Redis.Commands;
 
 /// <summary>The body of a parsed command on one key. Like every body, it may be run more than once.</summary>
 internal delegate Decision OnKey(KeyValue current, CommandContext at);

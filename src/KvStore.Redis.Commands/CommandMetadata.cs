@@ -1,6 +1,6 @@
 using System.Collections.Immutable;
 
-namespace KvStore.Commands;
+namespace KvStore.Redis.Commands;
 
 /// <summary>Describes a command to the Redis listener, to COMMAND and to the manual. Immutable.</summary>
 /// <param name="Name">The name in upper case.</param>

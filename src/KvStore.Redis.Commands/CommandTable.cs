@@ -1,20 +1,20 @@
 using System.Collections.Frozen;
 using System.Diagnostics.CodeAnalysis;
-using KvStore.Commands.Accounts;
-using KvStore.Commands.Arrays;
-using KvStore.Commands.Bitmaps;
-using KvStore.Commands.Copies;
-using KvStore.Commands.Expiries;
-using KvStore.Commands.Geo;
-using KvStore.Commands.HyperLogLogs;
-using KvStore.Commands.Keys;
-using KvStore.Commands.Objects;
-using KvStore.Commands.Scripts;
-using KvStore.Commands.Streams;
-using KvStore.Commands.Strings;
-using KvStore.Commands.Transactions;
+using KvStore.Redis.Commands.Accounts;
+using KvStore.Redis.Commands.Arrays;
+using KvStore.Redis.Commands.Bitmaps;
+using KvStore.Redis.Commands.Copies;
+using KvStore.Redis.Commands.Expiries;
+using KvStore.Redis.Commands.Geo;
+using KvStore.Redis.Commands.HyperLogLogs;
+using KvStore.Redis.Commands.Keys;
+using KvStore.Redis.Commands.Objects;
+using KvStore.Redis.Commands.Scripts;
+using KvStore.Redis.Commands.Streams;
+using KvStore.Redis.Commands.Strings;
+using KvStore.Redis.Commands.Transactions;
 
-namespace KvStore.Commands;
+namespace KvStore.Redis.Commands;
 
 /// <summary>
 /// The fixed table of commands on keys. Leaders, scripts, transactions and the Redis listener all read it. The meaning of a name

@@ -1,4 +1,4 @@
-namespace KvStore.Commands;
+namespace KvStore.Redis.Commands;
 
 /// <summary>An entry in <see cref="CommandTable"/>: a command's metadata and its parser.</summary>
 internal sealed record CommandTableEntry : CommandMetadata

@@ -1,4 +1,4 @@
-namespace KvStore.Commands;
+namespace KvStore.Redis.Commands;
 
 /// <summary>The result of running a command on a key's value.</summary>
 /// <param name="Change">The change to apply, or null for none.</param>

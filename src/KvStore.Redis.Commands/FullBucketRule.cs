@@ -1,11 +1,11 @@
 using System.Collections.Frozen;
-using KvStore.Commands.Accounts;
-using KvStore.Commands.Copies;
-using KvStore.Commands.Scripts;
-using KvStore.Commands.Transactions;
 using KvStore.Core.Accounts;
+using KvStore.Redis.Commands.Accounts;
+using KvStore.Redis.Commands.Copies;
+using KvStore.Redis.Commands.Scripts;
+using KvStore.Redis.Commands.Transactions;
 
-namespace KvStore.Commands;
+namespace KvStore.Redis.Commands;
 
 /// <summary>
 /// Says which commands need room: those that Redis refuses above <c>maxmemory</c>. A full bucket refuses such a command if it

@@ -1,4 +1,4 @@
-namespace KvStore.Commands;
+namespace KvStore.Redis.Commands;
 
 /// <summary>The memory to which a running command is charged.</summary>
 internal interface IWorkMemory

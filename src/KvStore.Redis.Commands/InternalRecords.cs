@@ -1,10 +1,10 @@
 using System.Text;
-using KvStore.Commands.Scripts;
 using KvStore.Core.Buckets;
 using KvStore.Core.Calls;
 using KvStore.Core.Identity;
+using KvStore.Redis.Commands.Scripts;
 
-namespace KvStore.Commands;
+namespace KvStore.Redis.Commands;
 
 /// <summary>What a restore may write to the reserved buckets: the function libraries and its own progress.</summary>
 internal static class InternalRecords

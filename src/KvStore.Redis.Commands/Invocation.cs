@@ -1,4 +1,4 @@
-namespace KvStore.Commands;
+namespace KvStore.Redis.Commands;
 
 /// <summary>An unparsed command, in the form in which it is sent between nodes. The node that runs it parses it.</summary>
 /// <param name="Name">The name, in upper case.</param>

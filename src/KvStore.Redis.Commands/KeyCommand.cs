@@ -1,6 +1,6 @@
 using KvStore.Core.Objects;
 
-namespace KvStore.Commands;
+namespace KvStore.Redis.Commands;
 
 /// <summary>
 /// A command on one key, as a pure function from the key's value, the time and a random number to a change and a reply. The

@@ -1,7 +1,7 @@
 using KvStore.Core.Calls;
 using KvStore.Core.Identity;
 
-namespace KvStore.Commands;
+namespace KvStore.Redis.Commands;
 
 /// <summary>The limits of a command that may use more keys than it can declare: a script or SORT.</summary>
 internal static class KeyLimits

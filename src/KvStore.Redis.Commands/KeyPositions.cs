@@ -1,4 +1,4 @@
-namespace KvStore.Commands;
+namespace KvStore.Redis.Commands;
 
 /// <summary>
 /// The positions of a command's keys, as in Redis: from <paramref name="First"/> to <paramref name="Last"/> (negative counts from

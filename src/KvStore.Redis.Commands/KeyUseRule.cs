@@ -1,7 +1,7 @@
-using KvStore.Commands.Calls;
-using KvStore.Commands.Transactions;
+using KvStore.Redis.Commands.Calls;
+using KvStore.Redis.Commands.Transactions;
 
-namespace KvStore.Commands;
+namespace KvStore.Redis.Commands;
 
 /// <summary>Says which commands count as a use of their keys, which delays their eviction.</summary>
 internal static class KeyUseRule

@@ -3,7 +3,7 @@ using KvStore.Core.Causality;
 using KvStore.Core.Objects;
 using KvStore.Core.StrongCalls;
 
-namespace KvStore.Commands;
+namespace KvStore.Redis.Commands;
 
 /// <summary>A key's state as commands see it: one value, or none.</summary>
 /// <param name="Exists">Whether the key has a value.</param>

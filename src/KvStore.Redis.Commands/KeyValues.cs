@@ -1,12 +1,12 @@
 using System.Diagnostics;
-using KvStore.Commands.Accounts;
-using KvStore.Commands.Copies;
-using KvStore.Commands.Keys;
-using KvStore.Commands.Scripts;
-using KvStore.Commands.Transactions;
 using KvStore.Core.Calls;
+using KvStore.Redis.Commands.Accounts;
+using KvStore.Redis.Commands.Copies;
+using KvStore.Redis.Commands.Keys;
+using KvStore.Redis.Commands.Scripts;
+using KvStore.Redis.Commands.Transactions;
 
-namespace KvStore.Commands;
+namespace KvStore.Redis.Commands;
 
 /// <summary>
 /// The working set of a <see cref="MultiKeyCommand"/>: each key's value, and whether it was changed. The caller fills it, runs

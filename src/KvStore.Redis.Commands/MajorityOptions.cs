@@ -1,4 +1,4 @@
-namespace KvStore.Commands;
+namespace KvStore.Redis.Commands;
 
 /// <summary>The options with which an <see cref="CommandFlags.Available"/> command needs the majority. Immutable.</summary>
 /// <param name="Text">The options as the manual lists them.</param>

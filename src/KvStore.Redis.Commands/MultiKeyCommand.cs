@@ -1,4 +1,4 @@
-namespace KvStore.Commands;
+namespace KvStore.Redis.Commands;
 
 /// <summary>
 /// A pure command on several keys, which it reads and changes atomically. Transactions and scripts are such commands.

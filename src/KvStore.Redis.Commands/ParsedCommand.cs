@@ -1,4 +1,4 @@
-namespace KvStore.Commands;
+namespace KvStore.Redis.Commands;
 
 /// <summary>
 /// A parsed command with syntactically valid arguments. It operates on one key (<see cref="KeyCommand"/>), on several keys

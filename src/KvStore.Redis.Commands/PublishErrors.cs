@@ -1,6 +1,6 @@
 using KvStore.Core.PubSub;
 
-namespace KvStore.Commands;
+namespace KvStore.Redis.Commands;
 
 /// <summary>The checks of publish/subscribe that the Redis listener and scripts share.</summary>
 internal static class PublishErrors

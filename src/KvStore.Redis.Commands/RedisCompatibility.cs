@@ -1,4 +1,4 @@
-namespace KvStore.Commands;
+namespace KvStore.Redis.Commands;
 
 /// <summary>The extent to which a command keeps Redis's guarantees in one kind of bucket.</summary>
 internal enum RedisCompatibility

@@ -1,4 +1,4 @@
-namespace KvStore.Commands;
+namespace KvStore.Redis.Commands;
 
 /// <summary>
 /// Aborts a command with an error and no changes. It never leaves this assembly: parsing and running convert it to a reply.

@@ -1,4 +1,4 @@
-namespace KvStore.Commands;
+namespace KvStore.Redis.Commands;
 
 /// <summary>
 /// A command's reply, independent of the protocol. A closed set: the listeners and <see cref="Codecs.ReplyCodec"/> handle every

@@ -1,7 +1,7 @@
 using System.Text;
-using KvStore.Commands.Codecs;
+using KvStore.Redis.Commands.Codecs;
 
-namespace KvStore.Commands;
+namespace KvStore.Redis.Commands;
 
 /// <summary>Collects several replies into one, within a size limit. One owner; not thread-safe.</summary>
 internal sealed class ReplyCollector

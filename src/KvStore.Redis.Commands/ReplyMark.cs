@@ -1,4 +1,4 @@
-namespace KvStore.Commands;
+namespace KvStore.Redis.Commands;
 
 /// <summary>The type of a <see cref="Reply.Marked"/>. The numbers are part of the wire format.</summary>
 internal enum ReplyMark

@@ -1,4 +1,4 @@
-namespace KvStore.Commands;
+namespace KvStore.Redis.Commands;
 
 /// <summary>
 /// A command on keys in any partitions, split into one command per key. Running the parts in order is equivalent to the Redis

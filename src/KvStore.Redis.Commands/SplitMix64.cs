@@ -1,4 +1,4 @@
-namespace KvStore.Commands;
+namespace KvStore.Redis.Commands;
 
 /// <summary>A random number generator that expands a command's single seed. One owner; not thread-safe.</summary>
 internal sealed class SplitMix64(ulong seed)

@@ -3,7 +3,7 @@ using KvStore.Core.Buckets;
 using KvStore.Core.Calls;
 using KvStore.Core.Identity;
 
-namespace KvStore.Commands;
+namespace KvStore.Redis.Commands;
 
 /// <summary>
 /// The keys that a script or SORT uses without having declared them. A command is a pure function and cannot load a key, so it

@@ -1,6 +1,6 @@
 using KvStore.Core.Calls;
 
-namespace KvStore.Commands;
+namespace KvStore.Redis.Commands;
 
 /// <summary>
 /// Meters the work of a command, transaction or script on members and long strings, in the steps of

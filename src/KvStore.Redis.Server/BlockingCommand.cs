@@ -1,4 +1,4 @@
-namespace KvStore.Listeners.Resp;
+namespace KvStore.Redis.Server;
 
 /// <summary>
 /// The connection's side of a command that may wait for a long time (<see cref="RespCommandInfo.MayBlock"/>). The command calls

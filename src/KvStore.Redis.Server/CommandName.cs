@@ -1,6 +1,6 @@
 using System.Text;
 
-namespace KvStore.Listeners.Resp;
+namespace KvStore.Redis.Server;
 
 /// <summary>The name of a command, as it was sent and in upper case. Immutable.</summary>
 internal sealed class CommandName

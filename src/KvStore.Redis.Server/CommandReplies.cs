@@ -1,7 +1,7 @@
-using KvStore.Listeners.Requests;
-using KvStore.Listeners.Resp.Ordering;
+using KvStore.Ports.Requests;
+using KvStore.Redis.Server.Ordering;
 
-namespace KvStore.Listeners.Resp;
+namespace KvStore.Redis.Server;
 
 /// <summary>
 /// The memory of the replies that one Redis command receives and gathers. Thread-safe.

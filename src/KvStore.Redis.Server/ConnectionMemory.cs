@@ -1,11 +1,10 @@
-using KvStore.Commands.Codecs;
-using KvStore.Listeners.Resp.Commands;
-using KvStore.Listeners.Runtime;
 using KvStore.Node.Memory;
+using KvStore.Ports.Runtime;
+using KvStore.Redis.Commands.Codecs;
 using KvStore.Transport.Loop;
 using Microsoft.AspNetCore.Connections;
 
-namespace KvStore.Listeners.Resp;
+namespace KvStore.Redis.Server;
 
 /// <summary>
 /// One connection's share of the node's <see cref="RequestMemory"/>, and its limits on that share and on commands in flight.

@@ -4,7 +4,7 @@ using KvStore.Node.Overload;
 using KvStore.Transport.Loop;
 using Microsoft.AspNetCore.Connections;
 
-namespace KvStore.Listeners.Resp;
+namespace KvStore.Redis.Server;
 
 /// <summary>
 /// One connection's side of the <see cref="AdmissionGate"/>. Its reader reports the input; any thread may use the rest.

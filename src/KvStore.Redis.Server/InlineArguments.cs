@@ -1,4 +1,4 @@
-namespace KvStore.Listeners.Resp;
+namespace KvStore.Redis.Server;
 
 /// <summary>
 /// Splits an inline command as Redis does. Whitespace separates arguments; "..." supports \n \r \t \\ \" \xHH, and '...' only \'.

@@ -1,4 +1,4 @@
-namespace KvStore.Listeners.Resp;
+namespace KvStore.Redis.Server;
 
 /// <summary>Why a <see cref="BlockingCommand"/> must stop waiting.</summary>
 internal enum Interruption

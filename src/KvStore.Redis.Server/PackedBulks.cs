@@ -1,7 +1,7 @@
 using System.Collections;
-using KvStore.Commands.Codecs;
+using KvStore.Redis.Commands.Codecs;
 
-namespace KvStore.Listeners.Resp;
+namespace KvStore.Redis.Server;
 
 /// <summary>The items of an array of bulk strings, which <see cref="RespWriter"/> writes in one pass over their bytes.</summary>
 internal sealed class PackedBulks(PackedStrings strings) : IReadOnlyList<RespReply>

@@ -1,12 +1,13 @@
 using System.Runtime.ExceptionServices;
-using KvStore.Commands;
-using KvStore.Listeners.Keys;
-using KvStore.Listeners.Requests;
-using KvStore.Listeners.Resp.Ordering;
-using KvStore.Listeners.Resp.Pushes;
-using KvStore.Listeners.Resp.Statistics;
+using KvStore.Ports.Keys;
+using KvStore.Ports.Requests;
+using KvStore.Ports.Transactions;
+using KvStore.Redis.Commands;
+using KvStore.Redis.Server.Ordering;
+using KvStore.Redis.Server.Pushes;
+using KvStore.Redis.Server.Statistics;
 
-namespace KvStore.Listeners.Resp;
+namespace KvStore.Redis.Server;
 
 /// <summary>
 /// A command of a <see cref="RespPipeline"/> that is unfinished, or whose reply has not been written. One thread finishes it;

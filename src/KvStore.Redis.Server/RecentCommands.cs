@@ -1,6 +1,6 @@
-using KvStore.Listeners.Resp.Statistics;
+using KvStore.Redis.Server.Statistics;
 
-namespace KvStore.Listeners.Resp;
+namespace KvStore.Redis.Server;
 
 /// <summary>
 /// Finds a command's entry and statistics. A connection repeats a few commands, and <see cref="CommandName"/> returns the same

@@ -1,10 +1,10 @@
 using System.Collections;
 using System.Diagnostics;
-using KvStore.Commands;
-using KvStore.Commands.Codecs;
-using KvStore.Listeners.Keys;
+using KvStore.Ports.Keys;
+using KvStore.Redis.Commands;
+using KvStore.Redis.Commands.Codecs;
 
-namespace KvStore.Listeners.Resp;
+namespace KvStore.Redis.Server;
 
 /// <summary>Converts command replies to RESP types.</summary>
 internal static class Replies

@@ -1,9 +1,9 @@
 using System.Text;
-using KvStore.Commands;
 using KvStore.Core.Identity;
-using KvStore.Listeners.Keys;
+using KvStore.Ports.Keys;
+using KvStore.Redis.Commands;
 
-namespace KvStore.Listeners.Resp;
+namespace KvStore.Redis.Server;
 
 /// <summary>Parses arguments as Redis does, with Redis's error messages.</summary>
 internal static class RespArguments

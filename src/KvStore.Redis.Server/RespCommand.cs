@@ -1,4 +1,4 @@
-namespace KvStore.Listeners.Resp;
+namespace KvStore.Redis.Server;
 
 /// <summary>One parsed command: its name in upper case, and copies of its arguments.</summary>
 internal sealed record RespCommand(string Name, IReadOnlyList<ReadOnlyMemory<byte>> Arguments)

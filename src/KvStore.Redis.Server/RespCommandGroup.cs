@@ -1,6 +1,6 @@
-using KvStore.Commands;
+using KvStore.Redis.Commands;
 
-namespace KvStore.Listeners.Resp;
+namespace KvStore.Redis.Server;
 
 /// <summary>
 /// Defines commands that the listener handles itself, such as those on the connection or the server. They have no keys unless

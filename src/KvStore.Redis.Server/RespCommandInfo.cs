@@ -1,10 +1,10 @@
-using KvStore.Commands;
 using KvStore.Core.Accounts;
-using KvStore.Listeners.Keys;
-using KvStore.Listeners.Resp.Accounts;
-using KvStore.Listeners.Resp.Pushes;
+using KvStore.Ports.Keys;
+using KvStore.Redis.Commands;
+using KvStore.Redis.Server.Accounts;
+using KvStore.Redis.Server.Pushes;
 
-namespace KvStore.Listeners.Resp;
+namespace KvStore.Redis.Server;
 
 /// <summary>An entry in <see cref="RespCommandTable"/>: a command's metadata and its handler.</summary>
 internal sealed record RespCommandInfo : CommandMetadata

@@ -1,10 +1,10 @@
 using System.Buffers;
 using System.Buffers.Text;
 using System.Runtime.CompilerServices;
-using KvStore.Listeners.Resp.Commands;
 using KvStore.Node.Settings;
+using KvStore.Redis.Server.Commands;
 
-namespace KvStore.Listeners.Resp;
+namespace KvStore.Redis.Server;
 
 /// <summary>
 /// Parses commands from a byte stream: RESP arrays of bulk strings, or inline commands.

@@ -1,12 +1,11 @@
 using System.Globalization;
 using System.Text;
-using KvStore.Commands;
 using KvStore.Core.Buckets;
 using KvStore.Core.Identity;
-using KvStore.Listeners.Resp.Accounts;
-using KvStore.Listeners.Resp.Commands;
+using KvStore.Redis.Commands;
+using KvStore.Redis.Server.Accounts;
 
-namespace KvStore.Listeners.Resp;
+namespace KvStore.Redis.Server;
 
 /// <summary>
 /// The commands of the Redis listener. An unknown name, a wrong number of arguments, missing authentication or a missing right

@@ -1,16 +1,17 @@
 using System.IO.Pipelines;
 using System.Net;
 using System.Net.Sockets;
-using KvStore.Listeners.Resp.Ordering;
-using KvStore.Listeners.Resp.Slots;
-using KvStore.Listeners.Runtime;
 using KvStore.Node.Actors;
+using KvStore.Ports;
+using KvStore.Ports.Runtime;
+using KvStore.Redis.Server.Ordering;
+using KvStore.Redis.Server.Slots;
 using KvStore.Transport.Connections;
 using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Connections.Features;
 using Microsoft.AspNetCore.Http.Features;
 
-namespace KvStore.Listeners.Resp;
+namespace KvStore.Redis.Server;
 
 /// <summary>
 /// Serves a Redis connection: reads its commands and passes them to a <see cref="RespPipeline"/>.

@@ -1,10 +1,10 @@
 using System.Collections.Concurrent;
 using System.Net;
 using KvStore.Core.Identity;
-using KvStore.Listeners.Resp.Statistics;
-using KvStore.Listeners.Runtime;
+using KvStore.Ports.Runtime;
+using KvStore.Redis.Server.Statistics;
 
-namespace KvStore.Listeners.Resp;
+namespace KvStore.Redis.Server;
 
 /// <summary>The Redis listener's open connections, limited to <paramref name="max"/>. Thread-safe.</summary>
 internal sealed class RespConnections(int max, ListenerRuntime? runtime = null)

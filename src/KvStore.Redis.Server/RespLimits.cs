@@ -1,8 +1,9 @@
-using KvStore.Commands.Codecs;
-using KvStore.Listeners.Resp.Pushes;
 using KvStore.Node.Memory;
+using KvStore.Ports;
+using KvStore.Redis.Commands.Codecs;
+using KvStore.Redis.Server.Pushes;
 
-namespace KvStore.Listeners.Resp;
+namespace KvStore.Redis.Server;
 
 /// <summary>
 /// The parser and memory limits of a connection. Exceeding a parser limit is a protocol error, which closes the connection after

@@ -1,14 +1,14 @@
-using KvStore.Listeners.Keys;
-using KvStore.Listeners.Resp.Accounts;
-using KvStore.Listeners.Resp.Blocking;
-using KvStore.Listeners.Resp.Commands;
-using KvStore.Listeners.Resp.Failover;
-using KvStore.Listeners.Resp.Info;
-using KvStore.Listeners.Resp.PubSub;
-using KvStore.Listeners.Resp.Scripts;
-using KvStore.Listeners.Resp.Tracking;
+using KvStore.Ports.Keys;
+using KvStore.Redis.Server.Accounts;
+using KvStore.Redis.Server.Blocking;
+using KvStore.Redis.Server.Commands;
+using KvStore.Redis.Server.Failover;
+using KvStore.Redis.Server.Info;
+using KvStore.Redis.Server.PubSub;
+using KvStore.Redis.Server.Scripts;
+using KvStore.Redis.Server.Tracking;
 
-namespace KvStore.Listeners.Resp;
+namespace KvStore.Redis.Server;
 
 /// <summary>
 /// The state that all Redis connections share: the command table, the open connections, the accounts and the node's INFO fields.

@@ -1,18 +1,19 @@
 using System.Buffers;
 using System.IO.Pipelines;
-using KvStore.Commands;
-using KvStore.Listeners.Resp.Commands;
-using KvStore.Listeners.Resp.Ordering;
-using KvStore.Listeners.Resp.Pushes;
-using KvStore.Listeners.Resp.Sockets;
-using KvStore.Listeners.Resp.Statistics;
-using KvStore.Listeners.Resp.Tracking;
 using KvStore.Node.Actors;
 using KvStore.Node.Calls;
+using KvStore.Ports;
+using KvStore.Redis.Commands;
+using KvStore.Redis.Server.Commands;
+using KvStore.Redis.Server.Ordering;
+using KvStore.Redis.Server.Pushes;
+using KvStore.Redis.Server.Sockets;
+using KvStore.Redis.Server.Statistics;
+using KvStore.Redis.Server.Tracking;
 using KvStore.Transport.Loop;
 using Microsoft.AspNetCore.Connections;
 
-namespace KvStore.Listeners.Resp;
+namespace KvStore.Redis.Server;
 
 /// <summary>
 /// Takes one connection's commands within its memory budget, passes them to its <see cref="CommandQueue"/>, and writes their

@@ -1,6 +1,6 @@
-using KvStore.Commands;
+using KvStore.Redis.Commands;
 
-namespace KvStore.Listeners.Resp;
+namespace KvStore.Redis.Server;
 
 /// <summary>
 /// A command's reply in RESP types. The set of cases is closed: the writer handles each one in both protocol versions.

@@ -1,8 +1,8 @@
 using KvStore.Core.Identity;
-using KvStore.Listeners.Keys;
-using KvStore.Listeners.Resp.Tracking;
+using KvStore.Ports.Transactions;
+using KvStore.Redis.Server.Tracking;
 
-namespace KvStore.Listeners.Resp;
+namespace KvStore.Redis.Server;
 
 /// <summary>A command in flight, with the connection's state at the time it started.</summary>
 /// <param name="Session">The connection's state; read-only, except for a command that changes the session.</param>

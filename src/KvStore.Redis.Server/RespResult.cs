@@ -1,4 +1,4 @@
-namespace KvStore.Listeners.Resp;
+namespace KvStore.Redis.Server;
 
 /// <summary>A reply, and whether the connection ends after it.</summary>
 internal readonly record struct RespResult(RespReply Reply, bool CloseAfter = false)

@@ -1,20 +1,21 @@
 using System.Net;
-using KvStore.Commands;
 using KvStore.Core.Accounts;
 using KvStore.Core.Buckets;
 using KvStore.Core.Identity;
-using KvStore.Listeners.Resp.Accounts;
-using KvStore.Listeners.Resp.Failover;
-using KvStore.Listeners.Resp.PubSub;
-using KvStore.Listeners.Resp.Pushes;
-using KvStore.Listeners.Resp.Slots;
-using KvStore.Listeners.Resp.Statistics;
-using KvStore.Listeners.Resp.Tracking;
-using KvStore.Listeners.Runtime;
 using KvStore.Node.Actors;
+using KvStore.Ports.Runtime;
+using KvStore.Redis.Commands;
+using KvStore.Redis.Server.Accounts;
+using KvStore.Redis.Server.Commands;
+using KvStore.Redis.Server.Failover;
+using KvStore.Redis.Server.PubSub;
+using KvStore.Redis.Server.Pushes;
+using KvStore.Redis.Server.Slots;
+using KvStore.Redis.Server.Statistics;
+using KvStore.Redis.Server.Tracking;
 using KvStore.Transport.Loop;
 
-namespace KvStore.Listeners.Resp;
+namespace KvStore.Redis.Server;
 
 /// <summary>
 /// The state of one connection. Owner: that connection. All its commands may read the state; only those that run alone
@@ -92,7 +93,7 @@ internal sealed class RespSession(
     public bool IsAuthenticated => Login.Current is not null;
 
     /// <summary>The options from REPLCONF.</summary>
-    internal Commands.SyncOptions SyncOptions { get; set; }
+    internal SyncOptions SyncOptions { get; set; }
 
     /// <summary>Shared by all connections of the node.</summary>
     internal RespStatistics Statistics { get; } = statistics ?? new RespStatistics();

@@ -1,10 +1,11 @@
-using KvStore.Commands;
-using KvStore.Commands.Codecs;
-using KvStore.Commands.Transactions;
 using KvStore.Core.Identity;
-using KvStore.Listeners.Keys;
+using KvStore.Ports.Transactions;
+using KvStore.Redis.Commands;
+using KvStore.Redis.Commands.Codecs;
+using KvStore.Redis.Commands.Transactions;
+using KvStore.Redis.Server.Commands;
 
-namespace KvStore.Listeners.Resp;
+namespace KvStore.Redis.Server;
 
 /// <summary>
 /// A connection's watched keys and the commands queued since MULTI. Owned by the connection's reader until EXEC takes it over.
@@ -74,7 +75,7 @@ internal sealed class RespTransaction
     /// <summary>Refuses a command unless it can run on the keys' leader, or affects neither keys nor the session.</summary>
     private static RespReply.Error? Unfit(RespCommandInfo info, RespCommand command, int database)
     {
-        if (info.InEventual == RedisCompatibility.Refused) return Resp.Commands.RefusedCommands.Explain(info.Name);
+        if (info.InEventual == RedisCompatibility.Refused) return RefusedCommands.Explain(info.Name);
         var isHarmless = (info.Keys == KeyPositions.None && !info.IsWrite
             && !info.Has(CommandFlags.ChangesSession | CommandFlags.TouchesAnyKey))
             || (command.Name == "SELECT"

@@ -2,10 +2,10 @@ using System.Buffers;
 using System.Buffers.Text;
 using System.Diagnostics;
 using System.Text;
-using KvStore.Commands;
-using KvStore.Commands.Codecs;
+using KvStore.Redis.Commands;
+using KvStore.Redis.Commands.Codecs;
 
-namespace KvStore.Listeners.Resp;
+namespace KvStore.Redis.Server;
 
 /// <summary>Writes replies in the version of RESP that the connection speaks.</summary>
 internal static class RespWriter

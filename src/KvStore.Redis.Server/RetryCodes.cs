@@ -1,6 +1,6 @@
-using KvStore.Listeners.Runtime;
+using KvStore.Ports.Runtime;
 
-namespace KvStore.Listeners.Resp;
+namespace KvStore.Redis.Server;
 
 /// <summary>
 /// Replaces an error's code with BUSY, which no client retries, where it would make a client repeat other commands too.

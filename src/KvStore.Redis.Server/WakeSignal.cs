@@ -1,7 +1,7 @@
 using System.Threading.Tasks.Sources;
 using KvStore.Transport.Loop;
 
-namespace KvStore.Listeners.Resp;
+namespace KvStore.Redis.Server;
 
 /// <summary>
 /// An auto-reset event for one asynchronous waiter, which allocates nothing. The waiter resumes as deferred work, so it handles

@@ -1,12 +1,12 @@
 using System.Collections;
 using System.Security.Cryptography;
 using KvStore.Core.Identity;
-using KvStore.Listeners.Security;
-using KvStore.Listeners.Settings;
-using KvStore.Listeners.WebUi.Playing;
+using KvStore.Http.WebUi.Playing;
+using KvStore.Listeners;
 using KvStore.Node;
 using KvStore.Node.Membership;
 using KvStore.Node.Settings;
+using KvStore.Ports.Settings;
 using KvStore.Server.Kubernetes;
 using KvStore.Server.Settings;
 using KvStore.Server.Timing;

@@ -3,10 +3,10 @@ using System.Runtime.InteropServices;
 using Akka.Actor;
 using KvStore.Core.Identity;
 using KvStore.Core.Placement;
-using KvStore.Listeners;
-using KvStore.Listeners.Settings;
 using KvStore.Node;
 using KvStore.Node.Settings;
+using KvStore.Ports;
+using KvStore.Ports.Settings;
 
 namespace KvStore.Server;
 

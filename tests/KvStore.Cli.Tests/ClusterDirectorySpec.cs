@@ -1,5 +1,5 @@
-using KvStore.Cli.Commands;
 using KvStore.Cli.LocalCluster;
+using KvStore.Cli.Membership;
 using KvStore.Transport.Processes;
 
 namespace KvStore.Cli;

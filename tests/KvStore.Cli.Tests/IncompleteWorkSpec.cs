@@ -1,7 +1,7 @@
 using System.Net;
+using KvStore.Backups.Full;
 using KvStore.Cli.LocalCluster;
 using KvStore.Core.Identity;
-using KvStore.Data.Backups;
 
 namespace KvStore.Cli;
 

@@ -1,8 +1,9 @@
-using KvStore.Cli.Exports;
-using KvStore.Cli.Rows;
+using KvStore.Cli.Transfer;
+using KvStore.Cli.Transfer.Formats;
+using KvStore.Cli.Transfer.Keys;
 using KvStore.Client;
-using KvStore.Commands;
-using KvStore.Commands.Codecs;
+using KvStore.Redis.Commands;
+using KvStore.Redis.Commands.Codecs;
 using static KvStore.Manual.LimitsPage;
 
 namespace KvStore.Cli;

@@ -1,6 +1,6 @@
 using KvStore.Cli.Backups;
-using KvStore.Cli.Exports;
 using KvStore.Cli.Nodes;
+using KvStore.Cli.Transfer.Keys;
 using KvStore.Client;
 
 namespace KvStore.Cli;

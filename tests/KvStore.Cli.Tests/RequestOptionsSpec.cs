@@ -1,5 +1,6 @@
 using KvStore.Cli.Backups;
 using KvStore.Cli.Commands;
+using KvStore.Cli.Keys;
 using KvStore.Cli.Nodes;
 using KvStore.Core.Coordination;
 

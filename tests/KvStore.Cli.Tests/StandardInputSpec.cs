@@ -1,4 +1,4 @@
-using KvStore.Cli.Commands;
+using KvStore.Cli.Keys;
 
 namespace KvStore.Cli;
 

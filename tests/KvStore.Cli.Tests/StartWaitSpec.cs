@@ -1,6 +1,6 @@
 using System.Text.Json;
-using KvStore.Cli.Commands;
 using KvStore.Cli.LocalCluster;
+using KvStore.Cli.Maintenance;
 using KvStore.Core.Health;
 
 namespace KvStore.Cli;

@@ -1,5 +1,5 @@
 using System.Text.Json;
-using KvStore.Cli.Commands;
+using KvStore.Cli.Membership;
 using KvStore.Cli.Output;
 
 namespace KvStore.Cli.Tests;

@@ -1,12 +1,12 @@
 using System.Text;
-using KvStore.Commands;
-using KvStore.Commands.Codecs;
-using KvStore.Commands.Transactions;
 using KvStore.Core.Binary;
 using KvStore.Core.Causality;
 using KvStore.Core.Identity;
 using KvStore.Core.Transactions;
 using KvStore.Data;
+using KvStore.Redis.Commands;
+using KvStore.Redis.Commands.Codecs;
+using KvStore.Redis.Commands.Transactions;
 using KvStore.Releases;
 using KvStore.Upgrade;
 

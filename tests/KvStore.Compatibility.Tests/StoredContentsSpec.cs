@@ -1,9 +1,9 @@
 using System.Globalization;
+using KvStore.Backups.Continuous;
+using KvStore.Backups.Full;
 using KvStore.Core.Buckets;
 using KvStore.Core.Identity;
 using KvStore.Core.Placement;
-using KvStore.Data.Archives;
-using KvStore.Data.Backups;
 using KvStore.Releases;
 using KvStore.Storage;
 

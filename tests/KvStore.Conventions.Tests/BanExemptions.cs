@@ -7,24 +7,24 @@ internal static class BanExemptions
     public static readonly IReadOnlyDictionary<string, string> ByFile = new Dictionary<string, string>
     {
         // The source that the simulator replaces, and the waits that use it.
-        ["Listeners/Runtime/ListenerRuntime"] = @"TimeProvider\.System|Environment\.TickCount64|Random\.Shared",
-        ["Listeners/Runtime/Waits"] = @"Task\.Delay\(delay, time|\.ConfigureAwait\(ConfigureAwaitOptions",
-        ["Data/Backups/BackupOptions"] = @"Task\.Delay\(delay, Time",
+        ["Ports/Runtime/ListenerRuntime"] = @"TimeProvider\.System|Environment\.TickCount64|Random\.Shared",
+        ["Ports/Runtime/Waits"] = @"Task\.Delay\(delay, time|\.ConfigureAwait\(ConfigureAwaitOptions",
+        ["Backups/Full/BackupOptions"] = @"Task\.Delay\(delay, Time",
         // Secrets must be unpredictable.
-        ["Listeners/Security/NewCredentials"] = "RandomNumberGenerator",
+        ["Ports/Security/NewCredentials"] = "RandomNumberGenerator",
         // Work that would block the event loop.
-        ["Listeners/Resp/Accounts/AclPasswords"] = @"Task\.Run",
-        ["Listeners/Resp/Commands/RdbTransfer"] = @"\.ConfigureAwait\(ConfigureAwaitOptions",
-        ["Listeners/WebUi/Playing/Playground"] = @"Task\.Run",
+        ["Redis.Server/Accounts/AclPasswords"] = @"Task\.Run",
+        ["Redis.Server/Commands/RdbTransfer"] = @"\.ConfigureAwait\(ConfigureAwaitOptions",
+        ["Http/WebUi/Playing/Playground"] = @"Task\.Run",
         // Threads that do file I/O, and are slowed on purpose.
-        ["Listeners/Http/CheckpointEndpoints"] = @"Thread\.Sleep",
-        ["Listeners/WebUi/Playing/SlowDisk"] = @"Thread\.Sleep",
+        ["Http/Api/CheckpointEndpoints"] = @"Thread\.Sleep",
+        ["Http/WebUi/Playing/SlowDisk"] = @"Thread\.Sleep",
         // Downloads from a backup, before a node has actors.
-        ["Data/Archives/HistoryReplay"] = @"Task\.Run",
+        ["Backups/Restore/HistoryReplay"] = @"Task\.Run",
         ["Node/StartupRestore"] = @"Task\.Run",
         ["Node/Services/Restoring/DirectoryRestore"] = @"Parallel\.ForEachAsync",
         // It only limits the requests that a restore has in flight.
-        ["Listeners/Keys/RestoredKeys"] = @"Parallel\.ForEachAsync",
+        ["Ports/Keys/RestoredKeys"] = @"Parallel\.ForEachAsync",
         // Hashing does no I/O, despite its namespace.
         ["Core/Model/Binary/StableHash"] = @"System\.IO\.Hashing",
     }.ToDictionary(entry => $"src/KvStore.{entry.Key}.cs", entry => entry.Value);

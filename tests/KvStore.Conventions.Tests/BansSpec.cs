@@ -11,9 +11,9 @@ public sealed partial class BansSpec
     private static readonly string[] UnderTheActorBans =
     [
         "src/KvStore.Client", "src/KvStore.Coordination", "src/KvStore.Persistence",
-        "src/KvStore.Listeners", "src/KvStore.DynamoDb",
-        "src/KvStore.Core", "src/KvStore.Commands", "src/KvStore.Data", "src/KvStore.Wire", "src/KvStore.Node",
-        "src/KvStore.Console", "src/KvStore.Tables",
+        "src/KvStore.Listeners", "src/KvStore.Ports", "src/KvStore.Http", "src/KvStore.Redis.Server",
+        "src/KvStore.DynamoDb.Server", "src/KvStore.Core", "src/KvStore.Redis.Commands", "src/KvStore.DynamoDb.Tables",
+        "src/KvStore.Data", "src/KvStore.Backups", "src/KvStore.Wire", "src/KvStore.Node", "src/KvStore.Console",
     ];
 
     [Fact]
@@ -25,8 +25,9 @@ public sealed partial class BansSpec
     [Fact]
     public void The_simulated_parts_of_the_listeners_use_the_machines_runtime_only_as_a_default() =>
         Repository.AssertNone(
-            ((string[])["Keys", "Requests", "Resp"]).SelectMany(part => Find($"src/KvStore.Listeners/{part}", FixedRuntime()))
-                .Where(finding => !finding.Contains("/Resp/Sockets/", StringComparison.Ordinal)),
+            ((string[])["Ports/Keys", "Ports/Requests", "Ports/Transactions", "Redis.Server"])
+                .SelectMany(part => Find($"src/KvStore.{part}", FixedRuntime()))
+                .Where(finding => !finding.Contains("Redis.Server/Sockets/", StringComparison.Ordinal)),
             "Take the runtime from the gateway or the session:");
 
     [Fact]
@@ -54,14 +55,18 @@ public sealed partial class BansSpec
 
     [Theory]
     [InlineData("src/KvStore.Listeners", "Listeners")]
-    [InlineData("src/KvStore.DynamoDb", "Listeners")]
+    [InlineData("src/KvStore.Ports", "Listeners")]
+    [InlineData("src/KvStore.Http", "Listeners")]
+    [InlineData("src/KvStore.Redis.Server", "Listeners")]
+    [InlineData("src/KvStore.DynamoDb.Server", "Listeners")]
     [InlineData("src/KvStore.Core", "Core")]
-    [InlineData("src/KvStore.Commands", "Core")]
-    [InlineData("src/KvStore.Tables", "Core")]
+    [InlineData("src/KvStore.Redis.Commands", "Core")]
+    [InlineData("src/KvStore.DynamoDb.Tables", "Core")]
     [InlineData("src/KvStore.Client", "Actors")]
     [InlineData("src/KvStore.Coordination", "Actors")]
     [InlineData("src/KvStore.Persistence", "Actors")]
     [InlineData("src/KvStore.Data", "Actors")]
+    [InlineData("src/KvStore.Backups", "Actors")]
     [InlineData("src/KvStore.Wire", "Actors")]
     [InlineData("src/KvStore.Node", "Actors")]
     [InlineData("src/KvStore.Console", "Actors")]

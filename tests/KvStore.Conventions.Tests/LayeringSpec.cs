@@ -9,21 +9,25 @@ public sealed partial class LayeringSpec
     {
         ["KvStore.Storage"] = [],
         ["KvStore.Core"] = [],
-        ["KvStore.Commands"] = ["KvStore.Core"],
-        ["KvStore.Tables"] = ["KvStore.Core"],
+        ["KvStore.Redis.Commands"] = ["KvStore.Core"],
+        ["KvStore.DynamoDb.Tables"] = ["KvStore.Core"],
         ["KvStore.Data"] = ["KvStore.Core", "KvStore.Storage"],
-        ["KvStore.Backups.S3"] = ["KvStore.Data"],
+        ["KvStore.Backups"] = ["KvStore.Data"],
+        ["KvStore.Backups.S3"] = ["KvStore.Backups"],
         ["KvStore.Wire"] = ["KvStore.Core"],
-        ["KvStore.Upgrade"] = ["KvStore.Commands", "KvStore.Data", "KvStore.Wire"],
+        ["KvStore.Upgrade"] = ["KvStore.Data", "KvStore.Redis.Commands", "KvStore.Wire"],
         ["KvStore.Transport"] = [],
         ["KvStore.Node"] =
         [
-            "KvStore.Client", "KvStore.Commands", "KvStore.Core", "KvStore.Storage", "KvStore.Data", "KvStore.Tables",
-            "KvStore.Transport", "KvStore.Upgrade", "KvStore.Wire",
+            "KvStore.Backups", "KvStore.Client", "KvStore.Core", "KvStore.Data", "KvStore.DynamoDb.Tables",
+            "KvStore.Redis.Commands", "KvStore.Storage", "KvStore.Transport", "KvStore.Upgrade", "KvStore.Wire",
         ],
-        ["KvStore.Client"] = ["KvStore.Commands", "KvStore.Transport", "KvStore.Wire"],
-        ["KvStore.DynamoDb"] = ["KvStore.Node", "KvStore.Tables"],
-        ["KvStore.Listeners"] = ["KvStore.Commands", "KvStore.DynamoDb", "KvStore.Node"],
+        ["KvStore.Client"] = ["KvStore.Redis.Commands", "KvStore.Transport", "KvStore.Wire"],
+        ["KvStore.Ports"] = ["KvStore.Node", "KvStore.Redis.Commands"],
+        ["KvStore.Redis.Server"] = ["KvStore.Ports"],
+        ["KvStore.DynamoDb.Server"] = ["KvStore.DynamoDb.Tables", "KvStore.Ports"],
+        ["KvStore.Http"] = ["KvStore.DynamoDb.Server", "KvStore.Redis.Server"],
+        ["KvStore.Listeners"] = ["KvStore.DynamoDb.Server", "KvStore.Http", "KvStore.Redis.Server"],
         ["KvStore.Server"] = ["KvStore.Backups.S3", "KvStore.Listeners"],
         ["KvStore.Persistence"] = ["KvStore.Client"],
         ["KvStore.Coordination"] = ["KvStore.Client"],
@@ -32,8 +36,8 @@ public sealed partial class LayeringSpec
         ["KvStore.Testing"] = ["KvStore.Node"],
         ["KvStore.Cli"] =
         [
-            "KvStore.Backups.S3", "KvStore.Client", "KvStore.Commands", "KvStore.Storage", "KvStore.Data", "KvStore.Tables",
-            "KvStore.Upgrade",
+            "KvStore.Backups", "KvStore.Backups.S3", "KvStore.Client", "KvStore.Data", "KvStore.DynamoDb.Tables",
+            "KvStore.Redis.Commands", "KvStore.Storage", "KvStore.Upgrade",
         ],
         ["KvStore.Console"] = [],
     };
@@ -104,7 +108,7 @@ public sealed partial class LayeringSpec
     [Fact]
     public void Storage_and_the_pure_projects_depend_only_on_the_BCL_codecs_and_hashes() =>
         Repository.AssertNone(
-            from project in (string[])["KvStore.Storage", "KvStore.Core", "KvStore.Commands", "KvStore.Tables"]
+            from project in (string[])["KvStore.Storage", "KvStore.Core", "KvStore.Redis.Commands", "KvStore.DynamoDb.Tables"]
             from line in Repository.Text($"src/{project}/{project}.csproj").Split('\n')
             where line.Contains("PackageReference", StringComparison.Ordinal)
                 || line.Contains("FrameworkReference", StringComparison.Ordinal)

@@ -1,6 +1,6 @@
+using KvStore.Backups.Full;
 using KvStore.Core.Identity;
 using KvStore.Core.Placement;
-using KvStore.Data.Backups;
 
 namespace KvStore.Data.Tests;
 

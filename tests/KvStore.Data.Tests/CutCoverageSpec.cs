@@ -1,6 +1,6 @@
+using KvStore.Backups.Continuous;
 using KvStore.Core.Identity;
 using KvStore.Core.Placement;
-using KvStore.Data.Archives;
 
 namespace KvStore.Data.Tests;
 

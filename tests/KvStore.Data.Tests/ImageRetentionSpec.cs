@@ -1,5 +1,5 @@
-using KvStore.Data.Archives;
-using KvStore.Data.Backups;
+using KvStore.Backups.Full;
+using KvStore.Backups.Restore;
 using KvStore.Storage;
 using KvStore.Storage.Format;
 using KvStore.Storage.Vfs;

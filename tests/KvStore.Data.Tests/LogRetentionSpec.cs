@@ -1,4 +1,4 @@
-using KvStore.Data.Backups;
+using KvStore.Backups.Full;
 using KvStore.Storage;
 using KvStore.Storage.Vfs;
 

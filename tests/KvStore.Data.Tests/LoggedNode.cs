@@ -1,7 +1,7 @@
 using System.Text;
+using KvStore.Backups.Full;
 using KvStore.Core.Identity;
 using KvStore.Core.Placement;
-using KvStore.Data.Backups;
 using KvStore.Storage;
 using KvStore.Storage.Scheduling;
 using KvStore.Storage.Vfs;

@@ -7,7 +7,7 @@ using Amazon.Runtime;
 using KvStore.Core.Accounts;
 using KvStore.Node.Accounts;
 
-namespace KvStore.DynamoDb.Tests;
+namespace KvStore.DynamoDb.Server.Tests;
 
 /// <summary>Signatures, as the AWS SDKs compute them, and the accounts as which requests log in.</summary>
 [Collection(nameof(PortNode))]

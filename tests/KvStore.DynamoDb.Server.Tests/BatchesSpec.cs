@@ -1,13 +1,13 @@
 using System.Text.Json.Nodes;
+using KvStore.DynamoDb.Tables.Definitions;
+using KvStore.DynamoDb.Tables.Errors;
+using KvStore.DynamoDb.Tables.Requests;
+using KvStore.DynamoDb.Tables.Transactions;
+using KvStore.DynamoDb.Tables.Values;
 using KvStore.Node.Memory;
 using KvStore.Node.Tables;
-using KvStore.Tables.Definitions;
-using KvStore.Tables.Errors;
-using KvStore.Tables.Requests;
-using KvStore.Tables.Transactions;
-using KvStore.Tables.Values;
 
-namespace KvStore.DynamoDb.Tests;
+namespace KvStore.DynamoDb.Server.Tests;
 
 /// <summary>Batches whose parts fail or exceed a limit.</summary>
 [Collection(nameof(PortNode))]

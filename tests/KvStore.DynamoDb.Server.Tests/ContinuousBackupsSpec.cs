@@ -1,7 +1,7 @@
 using System.Net;
 using System.Text.Json.Nodes;
 
-namespace KvStore.DynamoDb.Tests;
+namespace KvStore.DynamoDb.Server.Tests;
 
 /// <summary>The times that a continuous backup reports to a node appear on its ports, until the backup is ended.</summary>
 [Collection(nameof(PortNode))]

@@ -1,6 +1,6 @@
-using KvStore.Tables.Errors;
+using KvStore.DynamoDb.Tables.Errors;
 
-namespace KvStore.DynamoDb.Tests;
+namespace KvStore.DynamoDb.Server.Tests;
 
 /// <summary>Requests that would occupy a partition's leader for seconds, or overflow the stack, are refused.</summary>
 [Collection(nameof(PortNode))]

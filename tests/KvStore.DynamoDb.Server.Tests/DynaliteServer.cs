@@ -2,7 +2,7 @@ using System.Diagnostics;
 using System.Runtime.CompilerServices;
 using KvStore.TestSupport.Processes;
 
-namespace KvStore.DynamoDb.Tests;
+namespace KvStore.DynamoDb.Server.Tests;
 
 /// <summary>A process of dynalite in memory, on a free port of loopback. eng/install-test-tools installs it.</summary>
 internal sealed class DynaliteServer(Process process, Endpoint port) : IDisposable

@@ -4,7 +4,7 @@ using System.Security.Cryptography;
 using System.Text;
 using System.Text.Json.Nodes;
 
-namespace KvStore.DynamoDb.Tests;
+namespace KvStore.DynamoDb.Server.Tests;
 
 /// <summary>Sends raw requests to a DynamoDB endpoint on loopback. Their time is <see cref="SignedAt"/>.</summary>
 internal sealed class Endpoint(Uri address)

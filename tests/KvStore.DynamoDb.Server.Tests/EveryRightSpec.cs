@@ -1,8 +1,8 @@
 using KvStore.Core.Accounts;
-using KvStore.DynamoDb.Operations;
+using KvStore.DynamoDb.Server.Operations;
 using KvStore.Node.Accounts;
 
-namespace KvStore.DynamoDb.Tests;
+namespace KvStore.DynamoDb.Server.Tests;
 
 /// <summary>Every operation under every role. An operation that has no rule here fails the test.</summary>
 [Collection(nameof(PortNode))]

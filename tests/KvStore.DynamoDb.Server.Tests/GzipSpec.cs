@@ -2,7 +2,7 @@ using System.IO.Compression;
 using System.Text;
 using KvStore.Core.Accounts;
 
-namespace KvStore.DynamoDb.Tests;
+namespace KvStore.DynamoDb.Server.Tests;
 
 /// <summary>Compressed requests and replies. <see cref="Endpoint"/> verifies the checksum of a compressed reply.</summary>
 [Collection(nameof(PortNode))]

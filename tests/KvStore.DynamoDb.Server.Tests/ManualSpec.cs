@@ -1,11 +1,11 @@
 using System.Text.RegularExpressions;
-using KvStore.DynamoDb.Logins;
-using KvStore.DynamoDb.Operations;
-using KvStore.DynamoDb.Streams;
+using KvStore.DynamoDb.Server.Logins;
+using KvStore.DynamoDb.Server.Operations;
+using KvStore.DynamoDb.Server.Streams;
 using KvStore.Node.Memory;
 using static KvStore.Manual.LimitsPage;
 
-namespace KvStore.DynamoDb.Tests;
+namespace KvStore.DynamoDb.Server.Tests;
 
 /// <summary>The manual agrees with the port. KV_REWRITE=1 writes the table of limits.</summary>
 [Collection(nameof(PortNode))]

@@ -1,10 +1,10 @@
 using System.Net;
-using KvStore.DynamoDb.Protocol;
+using KvStore.DynamoDb.Server.Protocol;
 using KvStore.Node.Memory;
 using KvStore.Node.Overload;
 using KvStore.Transport.Loop;
 
-namespace KvStore.DynamoDb.Tests;
+namespace KvStore.DynamoDb.Server.Tests;
 
 [Collection(nameof(PortNode))]
 public sealed class OverloadedPortsSpec(PortNode node)

@@ -1,6 +1,6 @@
 using Microsoft.AspNetCore.Builder;
 
-namespace KvStore.DynamoDb.Tests;
+namespace KvStore.DynamoDb.Server.Tests;
 
 /// <summary>A single-node cluster in memory, with its DynamoDB and HTTP ports on free ports of loopback.</summary>
 public sealed class PortNode : NodeFixture

@@ -1,8 +1,8 @@
 using System.Text.Json;
-using KvStore.DynamoDb.Administration;
-using KvStore.Tables.Errors;
+using KvStore.DynamoDb.Server.Administration;
+using KvStore.DynamoDb.Tables.Errors;
 
-namespace KvStore.DynamoDb.Tests;
+namespace KvStore.DynamoDb.Server.Tests;
 
 /// <summary>A port that accepts encryption and recovery without effect, beside the node's own port, which does not.</summary>
 [Collection(nameof(PortNode))]

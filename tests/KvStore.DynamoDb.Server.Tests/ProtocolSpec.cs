@@ -1,8 +1,8 @@
 using System.Text;
-using KvStore.DynamoDb.Protocol;
+using KvStore.DynamoDb.Server.Protocol;
 using KvStore.Node.Settings;
 
-namespace KvStore.DynamoDb.Tests;
+namespace KvStore.DynamoDb.Server.Tests;
 
 /// <summary>The listener: its settings, its guards, and requests that reach no operation.</summary>
 [Collection(nameof(PortNode))]

@@ -1,6 +1,6 @@
-using static KvStore.DynamoDb.Tests.TestTables;
+using static KvStore.DynamoDb.Server.Tests.TestTables;
 
-namespace KvStore.DynamoDb.Tests;
+namespace KvStore.DynamoDb.Server.Tests;
 
 /// <summary>The types and the wording of errors where dynalite cannot judge them.</summary>
 [Collection(nameof(PortNode))]

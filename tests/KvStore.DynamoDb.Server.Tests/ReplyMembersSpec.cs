@@ -1,6 +1,6 @@
-using static KvStore.DynamoDb.Tests.TestTables;
+using static KvStore.DynamoDb.Server.Tests.TestTables;
 
-namespace KvStore.DynamoDb.Tests;
+namespace KvStore.DynamoDb.Server.Tests;
 
 /// <summary>Members of replies that AWS's API model has, and dynalite lacks.</summary>
 [Collection(nameof(PortNode))]

@@ -1,13 +1,13 @@
 using System.Text;
 using System.Text.Json;
-using KvStore.DynamoDb.Administration;
+using KvStore.DynamoDb.Server.Administration;
+using KvStore.DynamoDb.Tables.Errors;
+using KvStore.DynamoDb.Tables.PartiQL;
+using KvStore.DynamoDb.Tables.Requests;
+using KvStore.DynamoDb.Tables.Validation;
 using KvStore.Parsers;
-using KvStore.Tables.Errors;
-using KvStore.Tables.PartiQL;
-using KvStore.Tables.Requests;
-using KvStore.Tables.Validation;
 
-namespace KvStore.DynamoDb.Tests;
+namespace KvStore.DynamoDb.Server.Tests;
 
 /// <summary>Grows each part of each kind of request, up to and past its limit.</summary>
 [Trait("Run", "Release")]

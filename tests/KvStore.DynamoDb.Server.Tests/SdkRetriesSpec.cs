@@ -1,4 +1,4 @@
-namespace KvStore.DynamoDb.Tests;
+namespace KvStore.DynamoDb.Server.Tests;
 
 /// <summary>Requests that are sent again with the same amz-sdk-invocation-id. In their bodies, @ stands for the table.</summary>
 [Collection(nameof(PortNode))]

@@ -1,7 +1,7 @@
 using System.Text.Json.Nodes;
 using KvStore.Node.Memory;
 
-namespace KvStore.DynamoDb.Tests;
+namespace KvStore.DynamoDb.Server.Tests;
 
 /// <summary>PartiQL through the port.</summary>
 [Collection(nameof(PortNode))]

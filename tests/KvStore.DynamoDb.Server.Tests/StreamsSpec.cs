@@ -1,7 +1,7 @@
 using System.Text.Json.Nodes;
-using KvStore.DynamoDb.Streams;
+using KvStore.DynamoDb.Server.Streams;
 
-namespace KvStore.DynamoDb.Tests;
+namespace KvStore.DynamoDb.Server.Tests;
 
 [Collection(nameof(PortNode))]
 public sealed class StreamsSpec(PortNode node)

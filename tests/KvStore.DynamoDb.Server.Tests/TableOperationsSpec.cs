@@ -1,7 +1,7 @@
 using System.Diagnostics;
 using System.Text.Json.Nodes;
 
-namespace KvStore.DynamoDb.Tests;
+namespace KvStore.DynamoDb.Server.Tests;
 
 /// <summary>What table operations do beyond dynalite, by AWS's documentation.</summary>
 [Collection(nameof(PortNode))]

@@ -1,6 +1,6 @@
 using System.Text.Json.Nodes;
 
-namespace KvStore.DynamoDb.Tests;
+namespace KvStore.DynamoDb.Server.Tests;
 
 /// <summary>
 /// Generates table operations by damaging valid ones. It avoids what dynalite cannot judge: nulls in lists, which end its

@@ -3,7 +3,7 @@ using KvStore.Core.Accounts;
 using KvStore.Node.Accounts;
 using KvStore.Storage.Vfs;
 
-namespace KvStore.DynamoDb.Tests;
+namespace KvStore.DynamoDb.Server.Tests;
 
 /// <summary>Accounts that a test sets by itself, apart from those of the shared node.</summary>
 internal static class TestAccounts

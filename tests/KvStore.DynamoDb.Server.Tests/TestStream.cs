@@ -1,6 +1,6 @@
 using System.Text.Json.Nodes;
 
-namespace KvStore.DynamoDb.Tests;
+namespace KvStore.DynamoDb.Server.Tests;
 
 /// <summary>Reads a stream through an endpoint.</summary>
 internal sealed record TestStream(Endpoint Port, string Arn, string[] Shards)

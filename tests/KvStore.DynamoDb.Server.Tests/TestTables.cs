@@ -1,4 +1,4 @@
-namespace KvStore.DynamoDb.Tests;
+namespace KvStore.DynamoDb.Server.Tests;
 
 /// <summary>Builds definitions with the key id and s, and the index ix1. JSON is written with single quotes.</summary>
 internal static class TestTables

@@ -1,6 +1,6 @@
 using System.Text.Json.Nodes;
 
-namespace KvStore.DynamoDb.Tests;
+namespace KvStore.DynamoDb.Server.Tests;
 
 [Collection(nameof(PortNode))]
 public sealed class TransactionsSpec(PortNode node)

@@ -3,7 +3,7 @@ using KvStore.Node.Calls;
 using KvStore.Node.Memory;
 using Microsoft.AspNetCore.Http;
 
-namespace KvStore.DynamoDb.Tests;
+namespace KvStore.DynamoDb.Server.Tests;
 
 [Collection(nameof(PortNode))]
 public sealed class UnexpectedFailureSpec(PortNode node)

@@ -1,8 +1,8 @@
 using System.Net;
-using KvStore.Listeners.Settings;
 using KvStore.Node.Settings;
+using KvStore.Ports.Settings;
 
-namespace KvStore.DynamoDb.Tests;
+namespace KvStore.DynamoDb.Server.Tests;
 
 [Collection(nameof(PortNode))]
 public sealed class WebPagesSpec(PortNode node)

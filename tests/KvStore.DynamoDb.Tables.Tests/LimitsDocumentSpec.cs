@@ -1,6 +1,6 @@
 using static KvStore.Manual.LimitsPage;
 
-namespace KvStore.Tables;
+namespace KvStore.DynamoDb.Tables;
 
 /// <summary>The source of the tables on DynamoDB in docs/reference/limits.md. KV_REWRITE=1 writes it.</summary>
 public sealed class LimitsDocumentSpec

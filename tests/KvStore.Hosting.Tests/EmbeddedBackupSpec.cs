@@ -1,6 +1,7 @@
+using KvStore.Backups.Continuous;
+using KvStore.Backups.Full;
+using KvStore.Backups.Restore;
 using KvStore.Backups.S3;
-using KvStore.Data.Archives;
-using KvStore.Data.Backups;
 using KvStore.Data.Tests;
 using KvStore.Hosting.Backups;
 using KvStore.Storage.Vfs;

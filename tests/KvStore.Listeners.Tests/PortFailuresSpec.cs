@@ -1,10 +1,11 @@
 using System.Diagnostics.Metrics;
 using System.Net;
 using KvStore.Core;
-using KvStore.Listeners.Keys;
-using KvStore.Listeners.Resp;
-using KvStore.Listeners.Runtime;
 using KvStore.Node;
+using KvStore.Ports;
+using KvStore.Ports.Keys;
+using KvStore.Ports.Runtime;
+using KvStore.Redis.Server;
 using KvStore.Storage;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.Extensions.DependencyInjection;

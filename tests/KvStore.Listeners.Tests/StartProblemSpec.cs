@@ -2,8 +2,6 @@ using System.Net;
 using System.Net.Sockets;
 using System.Reflection;
 using Akka.Remote;
-using KvStore.Listeners.Security;
-using KvStore.Listeners.Settings;
 using KvStore.Node;
 using KvStore.Node.Settings;
 using KvStore.Server;

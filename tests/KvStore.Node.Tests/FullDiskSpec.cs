@@ -1,11 +1,11 @@
 using Akka.Actor;
 using Akka.Event;
-using KvStore.Commands;
-using KvStore.Commands.Codecs;
 using KvStore.Core.Calls;
 using KvStore.Core.Health;
 using KvStore.Core.Identity;
 using KvStore.Node.Settings;
+using KvStore.Redis.Commands;
+using KvStore.Redis.Commands.Codecs;
 using KvStore.Storage.Vfs;
 using KvStore.Wire;
 

@@ -1,8 +1,6 @@
 using System.Collections.Concurrent;
 using System.Text;
 using Akka.Actor;
-using KvStore.Commands;
-using KvStore.Commands.Codecs;
 using KvStore.Core.Buckets;
 using KvStore.Core.Calls;
 using KvStore.Core.Coordination;
@@ -20,6 +18,8 @@ using KvStore.Node.Links;
 using KvStore.Node.Membership;
 using KvStore.Node.Memory;
 using KvStore.Node.PartitionLogs;
+using KvStore.Redis.Commands;
+using KvStore.Redis.Commands.Codecs;
 using KvStore.Storage.Vfs;
 using KvStore.Wire;
 

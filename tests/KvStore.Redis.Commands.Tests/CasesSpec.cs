@@ -1,7 +1,7 @@
 using System.Globalization;
 using System.Text;
 
-namespace KvStore.Commands.Tests;
+namespace KvStore.Redis.Commands.Tests;
 
 /// <summary>
 /// Table-driven tests of each command at time 10000. A row has the value of key <c>k</c>, the command, the reply in

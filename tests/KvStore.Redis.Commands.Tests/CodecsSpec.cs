@@ -1,8 +1,8 @@
 using System.Buffers;
-using KvStore.Commands.Codecs;
 using KvStore.Parsers;
+using KvStore.Redis.Commands.Codecs;
 
-namespace KvStore.Commands.Tests;
+namespace KvStore.Redis.Commands.Tests;
 
 /// <summary>Commands and replies survive a round trip, and any other input is rejected.</summary>
 public sealed class CodecsSpec

@@ -1,8 +1,8 @@
 using System.Text;
-using KvStore.Commands.Codecs;
 using KvStore.Parsers;
+using KvStore.Redis.Commands.Codecs;
 
-namespace KvStore.Commands.Tests;
+namespace KvStore.Redis.Commands.Tests;
 
 /// <summary>Grows the number and the length of the arguments of commands, which are encoded, decoded and parsed.</summary>
 [Trait("Run", "Release")]

@@ -1,11 +1,11 @@
-using KvStore.Commands.Accounts;
-using KvStore.Commands.Codecs;
-using KvStore.Commands.Transactions;
 using KvStore.Core.Accounts;
 using KvStore.Core.Identity;
-using static KvStore.Commands.Tests.TestKeys;
+using KvStore.Redis.Commands.Accounts;
+using KvStore.Redis.Commands.Codecs;
+using KvStore.Redis.Commands.Transactions;
+using static KvStore.Redis.Commands.Tests.TestKeys;
 
-namespace KvStore.Commands.Tests;
+namespace KvStore.Redis.Commands.Tests;
 
 public sealed class CommandRightsSpec
 {

@@ -1,9 +1,9 @@
-using KvStore.Commands.Strings;
 using KvStore.Core.Causality;
 using KvStore.Core.Objects;
 using KvStore.Core.Placement;
+using KvStore.Redis.Commands.Strings;
 
-namespace KvStore.Commands.Tests;
+namespace KvStore.Redis.Commands.Tests;
 
 /// <summary>Tests the steps of a conditional write. The test plays the reads and the leader.</summary>
 public sealed class ConditionalWriteSpec

@@ -1,7 +1,7 @@
-using KvStore.Commands.Codecs;
-using KvStore.Commands.Dumps;
+using KvStore.Redis.Commands.Codecs;
+using KvStore.Redis.Commands.Dumps;
 
-namespace KvStore.Commands.Tests;
+namespace KvStore.Redis.Commands.Tests;
 
 public sealed class ErrorKindsSpec
 {

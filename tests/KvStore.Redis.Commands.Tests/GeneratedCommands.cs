@@ -1,4 +1,4 @@
-namespace KvStore.Commands.Tests;
+namespace KvStore.Redis.Commands.Tests;
 
 /// <summary>
 /// Generates valid and invalid Redis commands. Every expiry is either in the past or years ahead, so a test's duration does not

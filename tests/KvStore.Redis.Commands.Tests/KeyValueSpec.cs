@@ -3,7 +3,7 @@ using KvStore.Core.Causality;
 using KvStore.Core.Identity;
 using KvStore.Core.StrongCalls;
 
-namespace KvStore.Commands.Tests;
+namespace KvStore.Redis.Commands.Tests;
 
 /// <summary>Tests a command's view of a key whose replicas diverged, and of a strong key.</summary>
 public sealed class KeyValueSpec

@@ -1,4 +1,4 @@
-namespace KvStore.Commands.Tests;
+namespace KvStore.Redis.Commands.Tests;
 
 /// <summary>Tests the laws that hold for every command in every state.</summary>
 public sealed class LawsSpec

@@ -1,6 +1,6 @@
 using KvStore.Core.Clocks;
 
-namespace KvStore.Commands.Tests;
+namespace KvStore.Redis.Commands.Tests;
 
 /// <summary>The leader's clock shows 9,000 ms, the majority has reached 1,000, and the key expires at 5,000.</summary>
 public sealed class MajorityTimeSpec

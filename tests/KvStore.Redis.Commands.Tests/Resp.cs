@@ -1,7 +1,7 @@
 using System.Diagnostics;
 using System.Text;
 
-namespace KvStore.Commands.Tests;
+namespace KvStore.Redis.Commands.Tests;
 
 /// <summary>Formats replies as redis-server does in RESP2. Each byte is one character (Latin-1).</summary>
 internal static class Resp

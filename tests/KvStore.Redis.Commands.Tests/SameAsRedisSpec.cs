@@ -1,6 +1,6 @@
 using System.Globalization;
 
-namespace KvStore.Commands.Tests;
+namespace KvStore.Redis.Commands.Tests;
 
 /// <summary>
 /// Runs the same generated commands on a real redis-server and on our implementation. The replies and the resulting values must

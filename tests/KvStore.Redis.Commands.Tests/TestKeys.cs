@@ -1,6 +1,6 @@
 using System.Text;
 
-namespace KvStore.Commands.Tests;
+namespace KvStore.Redis.Commands.Tests;
 
 /// <summary>In-memory keys on which commands run sequentially. Strings represent bytes (Latin-1).</summary>
 internal sealed class TestKeys

@@ -1,6 +1,6 @@
 using System.Text;
 
-namespace KvStore.Commands.Tests;
+namespace KvStore.Redis.Commands.Tests;
 
 /// <summary>
 /// A command that deletes a key whatever it holds must also remove a value that the command itself does not see. A reader whose

@@ -1,8 +1,8 @@
 using Akka.Actor;
-using KvStore.Commands;
-using KvStore.Commands.Transactions;
 using KvStore.Core.Calls;
 using KvStore.Core.Objects;
+using KvStore.Redis.Commands;
+using KvStore.Redis.Commands.Transactions;
 using KvStore.Simulator.Machines;
 using KvStore.Simulator.Worlds;
 using KvStore.Wire;

@@ -1,11 +1,11 @@
 using System.Reflection;
 using Akka.Actor;
-using KvStore.Commands;
-using KvStore.Commands.Codecs;
 using KvStore.Core.Calls;
 using KvStore.Core.Identity;
 using KvStore.Node.Calls;
 using KvStore.Node.PartitionLogs;
+using KvStore.Redis.Commands;
+using KvStore.Redis.Commands.Codecs;
 using KvStore.Simulator.Scenarios;
 using KvStore.Simulator.Worlds;
 using KvStore.Wire;

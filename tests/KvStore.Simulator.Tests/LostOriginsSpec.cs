@@ -124,7 +124,7 @@ public sealed class LostOriginsSpec : IDisposable
         await _world.Delay(Second);
     }
 
-    private async Task<Commands.Reply> Send(int node, params string[] command)
+    private async Task<KvStore.Redis.Commands.Reply> Send(int node, params string[] command)
     {
         var session = new CommandSession(_world, _cluster, ++_sessions) { Node = node };
         var (result, answers) = await session.Send(KeyOf(command[1]), [command]);

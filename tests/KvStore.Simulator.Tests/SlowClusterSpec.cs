@@ -1,7 +1,5 @@
 using System.Text;
 using Akka.Actor;
-using KvStore.Commands;
-using KvStore.Commands.Codecs;
 using KvStore.Core.Buckets;
 using KvStore.Core.Calls;
 using KvStore.Core.Coordination;
@@ -9,6 +7,8 @@ using KvStore.Core.Identity;
 using KvStore.Core.Rows;
 using KvStore.Node.Hints;
 using KvStore.Node.RingOwner;
+using KvStore.Redis.Commands;
+using KvStore.Redis.Commands.Codecs;
 using KvStore.Simulator.Machines;
 using KvStore.Simulator.Scenarios;
 using KvStore.Simulator.Worlds;

@@ -1,11 +1,11 @@
 using System.Text.Json;
 using System.Text.Json.Nodes;
+using KvStore.Backups.Full;
 using KvStore.Core.Buckets;
 using KvStore.Core.Coordination;
 using KvStore.Core.Identity;
 using KvStore.Core.Placement;
 using KvStore.Core.Restoring;
-using KvStore.Data.Backups;
 using KvStore.Wire;
 
 namespace KvStore.Simulator.Tests;

@@ -1,18 +1,18 @@
 using System.Globalization;
 using System.Text;
 using Akka.Actor;
-using KvStore.Commands;
-using KvStore.Commands.Codecs;
 using KvStore.Core.Calls;
 using KvStore.Core.Identity;
 using KvStore.Core.Placement;
 using KvStore.Data;
+using KvStore.DynamoDb.Tables.Streams;
 using KvStore.Node;
 using KvStore.Node.Counting;
+using KvStore.Redis.Commands;
+using KvStore.Redis.Commands.Codecs;
 using KvStore.Releases;
 using KvStore.Simulator.Tables;
 using KvStore.Simulator.Worlds;
-using KvStore.Tables.Streams;
 using KvStore.Wire;
 
 namespace KvStore.Simulator.Tests;

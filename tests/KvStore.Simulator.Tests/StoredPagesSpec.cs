@@ -1,5 +1,5 @@
 using Akka.Actor;
-using KvStore.Cli.Exports;
+using KvStore.Cli.Transfer.Keys;
 using KvStore.Core.Calls;
 using KvStore.Core.Causality;
 using KvStore.Core.Identity;

@@ -1,5 +1,5 @@
-using KvStore.Commands;
 using KvStore.Core.Rows;
+using KvStore.Redis.Commands;
 using KvStore.Simulator.Machines;
 using KvStore.Simulator.Worlds;
 

@@ -1,9 +1,9 @@
 using System.Text;
-using KvStore.Commands;
-using KvStore.Commands.Transactions;
 using KvStore.Core.Calls;
 using KvStore.Core.Identity;
-using KvStore.Listeners.Keys;
+using KvStore.Ports.Keys;
+using KvStore.Redis.Commands;
+using KvStore.Redis.Commands.Transactions;
 using KvStore.Simulator.Worlds;
 using KvStore.Wire;
 

@@ -1,8 +1,8 @@
-using KvStore.Commands;
-using KvStore.Commands.Transactions;
 using KvStore.Core.Calls;
 using KvStore.Core.Identity;
 using KvStore.Core.Placement;
+using KvStore.Redis.Commands;
+using KvStore.Redis.Commands.Transactions;
 using KvStore.Simulator.Worlds;
 
 namespace KvStore.Simulator;

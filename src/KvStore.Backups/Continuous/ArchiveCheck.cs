@@ -1,6 +1,6 @@
-using KvStore.Data.Backups;
+using KvStore.Backups.Full;
 
-namespace KvStore.Data.Archives;
+namespace KvStore.Backups.Continuous;
 
 /// <summary>
 /// Compares what the manifests and the index refer to with what the storage has. It remembers what it has seen, so a repeated

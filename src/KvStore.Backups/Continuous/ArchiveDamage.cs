@@ -1,8 +1,8 @@
 using System.Collections.Concurrent;
+using KvStore.Backups.Full;
 using KvStore.Core.Identity;
-using KvStore.Data.Backups;
 
-namespace KvStore.Data.Archives;
+namespace KvStore.Backups.Continuous;
 
 /// <summary>
 /// What an <see cref="ArchiveCheck"/> has found. It is never stored, because files can be put back or retrieved. Thread-safe.

@@ -1,8 +1,9 @@
+using KvStore.Backups.Full;
 using KvStore.Core.Identity;
-using KvStore.Data.Backups;
+using KvStore.Data;
 using KvStore.Storage;
 
-namespace KvStore.Data.Archives;
+namespace KvStore.Backups.Continuous;
 
 /// <summary>
 /// A continuous backup. Each round seals a cut on the nodes that answer, stores their logs up to it, and commits the catalog.

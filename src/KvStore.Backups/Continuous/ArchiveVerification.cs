@@ -1,7 +1,7 @@
+using KvStore.Backups.Full;
 using KvStore.Core.Identity;
-using KvStore.Data.Backups;
 
-namespace KvStore.Data.Archives;
+namespace KvStore.Backups.Continuous;
 
 /// <summary>The result of reading the catalog, the index and every chunk of a continuous backup.</summary>
 internal sealed record ArchiveVerification(int Files, long Bytes, IReadOnlyList<DamagedFile> Damaged)

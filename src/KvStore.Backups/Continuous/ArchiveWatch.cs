@@ -1,6 +1,6 @@
-using KvStore.Data.Backups;
+using KvStore.Backups.Full;
 
-namespace KvStore.Data.Archives;
+namespace KvStore.Backups.Continuous;
 
 /// <summary>
 /// Decides when a follower checks its archive, and reports the damage. The jobs of <see cref="BaseKeeper"/> call it one at a

@@ -1,8 +1,8 @@
+using KvStore.Backups.Full;
 using KvStore.Core.Identity;
-using KvStore.Data.Backups;
 using KvStore.Storage;
 
-namespace KvStore.Data.Archives;
+namespace KvStore.Backups.Continuous;
 
 /// <summary>
 /// Checks a follower's archive, takes its bases and prunes it, beside the rounds. Only the follower calls it.

@@ -1,9 +1,10 @@
 using System.Text.Json.Serialization;
+using KvStore.Backups.Full;
 using KvStore.Core.Identity;
 using KvStore.Core.Placement;
-using KvStore.Data.Backups;
+using KvStore.Data;
 
-namespace KvStore.Data.Archives;
+namespace KvStore.Backups.Continuous;
 
 /// <summary>
 /// The one object of an archive that is replaced (docs/internals/formats/backup.md). Immutable; its methods are pure.

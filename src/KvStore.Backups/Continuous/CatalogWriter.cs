@@ -1,6 +1,6 @@
-using KvStore.Data.Backups;
+using KvStore.Backups.Full;
 
-namespace KvStore.Data.Archives;
+namespace KvStore.Backups.Continuous;
 
 /// <summary>
 /// Commits changes of the catalog by conditional writes. Thread-safe.

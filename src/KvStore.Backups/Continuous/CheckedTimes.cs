@@ -1,4 +1,4 @@
-namespace KvStore.Data.Archives;
+namespace KvStore.Backups.Continuous;
 
 /// <summary>The times that a catalog lists, divided by whether the files for them are intact. Immutable.</summary>
 internal sealed record CheckedTimes(IReadOnlyList<RestorableInterval> Intact, IReadOnlyList<RestorableInterval> Damaged)

@@ -1,8 +1,9 @@
 using System.Collections.Concurrent;
+using KvStore.Backups.Full;
 using KvStore.Core.Identity;
-using KvStore.Data.Backups;
+using KvStore.Data;
 
-namespace KvStore.Data.Archives;
+namespace KvStore.Backups.Continuous;
 
 /// <summary>
 /// Takes one moment of a cluster: a checkpoint of each node, a seal above all of them, and each log from the one to the other.

@@ -1,8 +1,8 @@
+using KvStore.Backups.Full;
 using KvStore.Core.Identity;
 using KvStore.Core.Placement;
-using KvStore.Data.Backups;
 
-namespace KvStore.Data.Archives;
+namespace KvStore.Backups.Continuous;
 
 /// <summary>
 /// Decides whether the disks of one cut have every acknowledged write. The catalog asks it about the states that it has recorded,

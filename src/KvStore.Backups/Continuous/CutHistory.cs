@@ -1,7 +1,7 @@
 using System.Collections.Immutable;
 using KvStore.Core.Placement;
 
-namespace KvStore.Data.Archives;
+namespace KvStore.Backups.Continuous;
 
 /// <summary>
 /// What the catalog needs, beside the states of its runs, to judge the times whose logs may still arrive or are damaged.

@@ -1,11 +1,12 @@
 using System.Buffers.Binary;
+using KvStore.Backups.Full;
 using KvStore.Core.Identity;
 using KvStore.Core.PartitionLogs;
 using KvStore.Core.Placement;
-using KvStore.Data.Backups;
+using KvStore.Data;
 using KvStore.Storage.Format;
 
-namespace KvStore.Data.Archives;
+namespace KvStore.Backups.Continuous;
 
 /// <summary>Returns the decided ring in an entry of a node's engine, or null for any other entry.</summary>
 internal delegate Ring? RingReader(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value);

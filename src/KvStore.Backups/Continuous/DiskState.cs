@@ -1,6 +1,6 @@
 using KvStore.Core.Identity;
 
-namespace KvStore.Data.Archives;
+namespace KvStore.Backups.Continuous;
 
 /// <summary>What one node's disk contributes to the cuts from a stamp on, until its next state.</summary>
 /// <param name="Stamp">The first cut that has this state.</param>

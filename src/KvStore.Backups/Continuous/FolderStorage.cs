@@ -1,9 +1,9 @@
 using System.Buffers;
-using KvStore.Data.Backups;
+using KvStore.Backups.Full;
 using KvStore.Storage;
 using KvStore.Storage.Vfs;
 
-namespace KvStore.Data.Archives;
+namespace KvStore.Backups.Continuous;
 
 /// <summary>
 /// Keeps objects as files. A writer holds the folder's lock, so no other process can replace an object, and all have one version.

@@ -1,6 +1,7 @@
-using KvStore.Data.Backups;
+using KvStore.Backups.Full;
+using KvStore.Data;
 
-namespace KvStore.Data.Archives;
+namespace KvStore.Backups.Continuous;
 
 /// <summary>The options of a continuous backup.</summary>
 /// <param name="Backup">Applies to its bases. Its <see cref="BackupOptions.Remark"/> receives all messages.</param>

@@ -1,6 +1,6 @@
-using KvStore.Data.Backups;
+using KvStore.Backups.Full;
 
-namespace KvStore.Data.Archives;
+namespace KvStore.Backups.Continuous;
 
 /// <summary>
 /// The folder in which a follower has begun, and its volume. It decides whether the follower may begin again at that path. After

@@ -1,7 +1,7 @@
-using KvStore.Data.Backups;
+using KvStore.Backups.Full;
 using KvStore.Storage;
 
-namespace KvStore.Data.Archives;
+namespace KvStore.Backups.Continuous;
 
 /// <summary>
 /// Keeps two archives from using one name at the nodes. Each would release the logs that the other needs, and the progress of one

@@ -1,9 +1,9 @@
-namespace KvStore.Data.Archives;
+namespace KvStore.Backups.Continuous;
 
 /// <summary>
 /// The named objects in which backups are kept: a folder, or a prefix in an S3 bucket. Names are relative, with '/' as the
 /// separator. Calls block, and are thread-safe. A failure throws <see cref="Storage.StorageException"/> in a folder, and
-/// <see cref="Backups.ArchiveUnavailableException"/> elsewhere.
+/// <see cref="Full.ArchiveUnavailableException"/> elsewhere.
 /// <para>Invariants: (1) an object is visible whole or not at all; (2) a write is durable when it returns.</para>
 /// </summary>
 internal interface IArchiveStorage
@@ -20,7 +20,7 @@ internal interface IArchiveStorage
 
     /// <summary>Passes an object's bytes to <paramref name="receive"/>, in order.</summary>
     /// <returns>The object's version, or null if there is no such object.</returns>
-    /// <exception cref="Backups.BackupException">The object is archived.</exception>
+    /// <exception cref="Full.BackupException">The object is archived.</exception>
     string? Get(string name, Action<ReadOnlySpan<byte>> receive);
 
     /// <returns>The new <see cref="StoredObject.Version"/>.</returns>

@@ -1,7 +1,8 @@
+using KvStore.Backups.Full;
 using KvStore.Core.Identity;
-using KvStore.Data.Backups;
+using KvStore.Data;
 
-namespace KvStore.Data.Archives;
+namespace KvStore.Backups.Continuous;
 
 /// <summary>A cluster whose commit logs can be read. Most methods call the <see cref="NodeLog"/> of one node.</summary>
 internal interface ILogSource : IBackupSource

@@ -1,7 +1,8 @@
+using KvStore.Backups.Full;
 using KvStore.Core.Identity;
-using KvStore.Data.Backups;
+using KvStore.Data;
 
-namespace KvStore.Data.Archives;
+namespace KvStore.Backups.Continuous;
 
 /// <summary>
 /// Finds out whether the nodes have written anything since the last stored cut. If not, that cut also is the state at the current

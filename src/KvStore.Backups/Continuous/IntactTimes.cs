@@ -1,4 +1,4 @@
-namespace KvStore.Data.Archives;
+namespace KvStore.Backups.Continuous;
 
 /// <summary>
 /// Decides which times a follower may report to the nodes, and tells the operator which ones damage has taken away. Only the

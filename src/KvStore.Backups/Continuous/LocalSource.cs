@@ -1,10 +1,11 @@
 using System.Collections.Concurrent;
+using KvStore.Backups.Full;
 using KvStore.Core.Identity;
-using KvStore.Data.Backups;
+using KvStore.Data;
 using KvStore.Storage;
 using KvStore.Storage.Vfs;
 
-namespace KvStore.Data.Archives;
+namespace KvStore.Backups.Continuous;
 
 /// <summary>Backs up nodes that run in this process. Calls block on their disks. Thread-safe.</summary>
 /// <param name="members">Returns the ring's members.</param>

@@ -1,10 +1,11 @@
 using System.Text.Json;
 using System.Text.Json.Serialization;
+using KvStore.Backups.Full;
 using KvStore.Core.Identity;
-using KvStore.Data.Backups;
+using KvStore.Data;
 using ZstdSharp;
 
-namespace KvStore.Data.Archives;
+namespace KvStore.Backups.Continuous;
 
 /// <summary>Refers to an object that holds consecutive entries of a node's log.</summary>
 internal sealed record LogChunk(string Name, long Bytes, string Sha256)

@@ -1,6 +1,6 @@
-using KvStore.Data.Backups;
+using KvStore.Backups.Full;
 
-namespace KvStore.Data.Archives;
+namespace KvStore.Backups.Continuous;
 
 /// <summary>Reads a node's log in chunks, and checks that each continues the one before.</summary>
 internal static class LogCopier

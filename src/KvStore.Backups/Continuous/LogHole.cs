@@ -1,4 +1,4 @@
-namespace KvStore.Data.Archives;
+namespace KvStore.Backups.Continuous;
 
 /// <summary>The chunks of one run, in one index page, that cannot be read.</summary>
 /// <param name="Run">The id of the run.</param>

@@ -1,9 +1,9 @@
 using System.Globalization;
 using System.Text.Json;
+using KvStore.Backups.Full;
 using KvStore.Core.Identity;
-using KvStore.Data.Backups;
 
-namespace KvStore.Data.Archives;
+namespace KvStore.Backups.Continuous;
 
 /// <summary>
 /// Lists the chunks in immutable pages, so that the catalog stays small. The name of each object under <c>logs</c> begins with

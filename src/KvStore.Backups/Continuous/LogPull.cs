@@ -1,7 +1,7 @@
-using KvStore.Data.Backups;
+using KvStore.Backups.Full;
 using KvStore.Storage;
 
-namespace KvStore.Data.Archives;
+namespace KvStore.Backups.Continuous;
 
 /// <summary>
 /// One node's part of a round: seals the cut, and stores the log up to it. Nothing counts until the follower commits it, which

@@ -1,8 +1,8 @@
 using System.Text.Json.Serialization;
 using KvStore.Core.Identity;
-using KvStore.Data.Backups;
+using KvStore.Data;
 
-namespace KvStore.Data.Archives;
+namespace KvStore.Backups.Continuous;
 
 /// <summary>An unbroken part of one node's commit log in the archive. Immutable.</summary>
 /// <param name="Id">Unique in the archive.</param>

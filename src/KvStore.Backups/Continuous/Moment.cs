@@ -1,4 +1,4 @@
-namespace KvStore.Data.Archives;
+namespace KvStore.Backups.Continuous;
 
 /// <summary>A cut that was sealed. It contains every write that was acknowledged before its time.</summary>
 internal readonly record struct Moment(long Stamp, DateTimeOffset Time)

@@ -1,4 +1,4 @@
-namespace KvStore.Data.Archives;
+namespace KvStore.Backups.Continuous;
 
 /// <summary>The object names between two bounds, in ordinal order. Neither bound belongs to it.</summary>
 internal sealed record NameRange(string After, string Before)

@@ -1,6 +1,6 @@
 using KvStore.Storage;
 
-namespace KvStore.Data.Archives;
+namespace KvStore.Backups.Continuous;
 
 /// <summary>
 /// Looks objects up in one listing of the storage, which it reads only as far as necessary. In S3, one request lists a thousand

@@ -1,6 +1,6 @@
 using System.Numerics;
 
-namespace KvStore.Data.Archives;
+namespace KvStore.Backups.Continuous;
 
 /// <summary>A set of partition numbers, with one bit for each. Immutable.</summary>
 internal readonly record struct PartitionSet(BigInteger Bits)

@@ -1,7 +1,7 @@
+using KvStore.Backups.Full;
 using KvStore.Core.Identity;
-using KvStore.Data.Backups;
 
-namespace KvStore.Data.Archives;
+namespace KvStore.Backups.Continuous;
 
 /// <summary>
 /// Derives the intervals of a catalog from the states of its runs. Pure.

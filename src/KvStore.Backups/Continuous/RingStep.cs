@@ -1,9 +1,9 @@
 using System.Collections.Immutable;
+using KvStore.Backups.Full;
 using KvStore.Core.Identity;
 using KvStore.Core.Placement;
-using KvStore.Data.Backups;
 
-namespace KvStore.Data.Archives;
+namespace KvStore.Backups.Continuous;
 
 /// <summary>A ring as stored in the catalog. A ring change has many epochs that differ only in their phases.</summary>
 /// <param name="Epoch">The ring's epoch.</param>

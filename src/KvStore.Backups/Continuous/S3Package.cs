@@ -1,4 +1,4 @@
-namespace KvStore.Data.Archives;
+namespace KvStore.Backups.Continuous;
 
 /// <summary>Finds the optional package KvStore.Backups.S3, which depends on this one.</summary>
 internal static class S3Package

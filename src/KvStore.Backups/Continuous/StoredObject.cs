@@ -1,4 +1,4 @@
-namespace KvStore.Data.Archives;
+namespace KvStore.Backups.Continuous;
 
 /// <summary>What the storage says about an object without reading it. A rewritten object has an unequal description.</summary>
 internal sealed record StoredObject(string Name, long Bytes)

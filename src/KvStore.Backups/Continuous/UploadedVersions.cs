@@ -1,6 +1,6 @@
 using System.Collections.Concurrent;
 
-namespace KvStore.Data.Archives;
+namespace KvStore.Backups.Continuous;
 
 /// <summary>
 /// The versions that a writer's uploads have received, until <see cref="ArchiveCheck"/> first sees those objects. It can thus

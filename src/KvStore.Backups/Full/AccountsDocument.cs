@@ -1,7 +1,7 @@
 using System.Text.Json.Serialization;
 using KvStore.Core.Accounts;
 
-namespace KvStore.Data.Backups;
+namespace KvStore.Backups.Full;
 
 /// <summary>
 /// The accounts as stored in a manifest, with their password hashes and encrypted access keys. The member names are part of the

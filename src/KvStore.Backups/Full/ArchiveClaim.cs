@@ -1,8 +1,8 @@
-using KvStore.Data.Archives;
+using KvStore.Backups.Continuous;
 using KvStore.Storage;
 using KvStore.Storage.Vfs;
 
-namespace KvStore.Data.Backups;
+namespace KvStore.Backups.Full;
 
 /// <summary>Checks that a destination can hold backups, and marks it as theirs.</summary>
 internal static class ArchiveClaim

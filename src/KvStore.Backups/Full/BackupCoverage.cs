@@ -1,7 +1,7 @@
 using KvStore.Core.Identity;
 using KvStore.Core.Placement;
 
-namespace KvStore.Data.Backups;
+namespace KvStore.Backups.Full;
 
 /// <summary>A <see cref="CopyCoverage"/> as messages for the user.</summary>
 /// <param name="Gaps">Describes the missing data. If there is any, the copies do not form a backup.</param>

@@ -1,4 +1,4 @@
-namespace KvStore.Data.Backups;
+namespace KvStore.Backups.Full;
 
 /// <summary>A folder of backups, or a backup in it, cannot be used. The message says why, and what to do.</summary>
 internal class BackupException(string message) : Exception(message)

@@ -1,12 +1,12 @@
 using System.Diagnostics.CodeAnalysis;
 using System.Runtime.InteropServices;
 using System.Security.Cryptography;
+using KvStore.Backups.Continuous;
 using KvStore.Core.Identity;
-using KvStore.Data.Archives;
 using KvStore.Storage;
 using KvStore.Storage.Vfs;
 
-namespace KvStore.Data.Backups;
+namespace KvStore.Backups.Full;
 
 /// <summary>
 /// Reads the backups in a folder or in object storage (docs/internals/formats/backup.md). It changes nothing, so they may be

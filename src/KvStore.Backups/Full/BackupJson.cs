@@ -2,11 +2,11 @@ using System.Collections.Immutable;
 using System.Globalization;
 using System.Text.Json;
 using System.Text.Json.Serialization;
+using KvStore.Backups.Continuous;
 using KvStore.Core.Identity;
 using KvStore.Core.Placement;
-using KvStore.Data.Archives;
 
-namespace KvStore.Data.Backups;
+namespace KvStore.Backups.Full;
 
 /// <summary>
 /// The JSON encoding of manifests and checkpoint descriptions. Invalid input causes a <see cref="JsonException"/>.

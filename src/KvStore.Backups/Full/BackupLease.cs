@@ -1,7 +1,7 @@
 using System.Runtime.InteropServices;
 using KvStore.Storage;
 
-namespace KvStore.Data.Backups;
+namespace KvStore.Backups.Full;
 
 /// <summary>
 /// Keeps a backup from being pruned while it is read. It is a shared lock on the backup's manifest, so it needs no write access

@@ -1,10 +1,11 @@
 using System.Globalization;
 using System.Text.Json.Serialization;
+using KvStore.Backups.Continuous;
 using KvStore.Core.Identity;
 using KvStore.Core.Placement;
-using KvStore.Data.Archives;
+using KvStore.Data;
 
-namespace KvStore.Data.Backups;
+namespace KvStore.Backups.Full;
 
 /// <summary>The contents of one backup, as specified in docs/internals/formats/backup.md. Immutable.</summary>
 /// <param name="Name">Unique in its folder. Later backups have names that sort later.</param>

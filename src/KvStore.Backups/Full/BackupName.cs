@@ -1,6 +1,6 @@
 using System.Globalization;
 
-namespace KvStore.Data.Backups;
+namespace KvStore.Backups.Full;
 
 /// <summary>Names a backup after the second in which it started, in UTC: <c>20260131-020000</c>.</summary>
 internal static class BackupName

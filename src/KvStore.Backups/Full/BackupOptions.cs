@@ -1,7 +1,7 @@
 using System.Text;
 using KvStore.Core.Identity;
 
-namespace KvStore.Data.Backups;
+namespace KvStore.Backups.Full;
 
 /// <summary>The options of one backup run.</summary>
 internal sealed record BackupOptions(TimeProvider Time)

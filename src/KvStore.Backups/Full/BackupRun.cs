@@ -1,8 +1,8 @@
 using System.Collections.Concurrent;
+using KvStore.Backups.Continuous;
 using KvStore.Core.Identity;
-using KvStore.Data.Archives;
 
-namespace KvStore.Data.Backups;
+namespace KvStore.Backups.Full;
 
 /// <summary>
 /// One backup run: takes a cut, copies the checkpoints' files and writes the manifest. A node that fails during the run is

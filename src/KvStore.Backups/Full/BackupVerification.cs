@@ -1,6 +1,6 @@
 using KvStore.Core.Identity;
 
-namespace KvStore.Data.Backups;
+namespace KvStore.Backups.Full;
 
 /// <summary>
 /// The result of reading every byte of some backups. A shared file is read once. In a folder, the entries of each table are

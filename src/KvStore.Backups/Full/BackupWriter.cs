@@ -1,10 +1,10 @@
 using System.Text;
+using KvStore.Backups.Continuous;
 using KvStore.Core.Identity;
-using KvStore.Data.Archives;
 using KvStore.Storage;
 using KvStore.Storage.Vfs;
 
-namespace KvStore.Data.Backups;
+namespace KvStore.Backups.Full;
 
 /// <summary>
 /// Adds backups to an archive, and removes old ones. It holds a folder's lock until it is disposed; in object storage, the

@@ -1,7 +1,8 @@
 using KvStore.Core.Identity;
 using KvStore.Core.Placement;
+using KvStore.Data;
 
-namespace KvStore.Data.Backups;
+namespace KvStore.Backups.Full;
 
 /// <summary>A node's description of a checkpoint that it has taken.</summary>
 /// <param name="Id">Unique among all checkpoints that this node has ever taken.</param>

@@ -1,6 +1,6 @@
 using KvStore.Storage.Vfs;
 
-namespace KvStore.Data.Backups;
+namespace KvStore.Backups.Full;
 
 /// <summary>
 /// The folder of a node's checkpoints. Only the operating system's file system has times, and can list or delete directories. On

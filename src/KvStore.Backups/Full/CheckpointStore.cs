@@ -1,9 +1,10 @@
+using KvStore.Data;
 using KvStore.Storage;
 using KvStore.Storage.Format;
 using KvStore.Storage.Scheduling;
 using KvStore.Storage.Vfs;
 
-namespace KvStore.Data.Backups;
+namespace KvStore.Backups.Full;
 
 /// <summary>Opens an engine checkpoint as a read-only store.</summary>
 internal static class CheckpointStore

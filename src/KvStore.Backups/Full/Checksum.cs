@@ -2,7 +2,7 @@ using System.Buffers;
 using System.Security.Cryptography;
 using KvStore.Storage.Vfs;
 
-namespace KvStore.Data.Backups;
+namespace KvStore.Backups.Full;
 
 /// <summary>SHA-256 as <c>sha256sum</c> prints it.</summary>
 internal static class Checksum

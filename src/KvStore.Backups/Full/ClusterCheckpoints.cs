@@ -1,8 +1,8 @@
+using KvStore.Backups.Continuous;
 using KvStore.Core.Identity;
 using KvStore.Core.Placement;
-using KvStore.Data.Archives;
 
-namespace KvStore.Data.Backups;
+namespace KvStore.Backups.Full;
 
 /// <summary>The result of a <see cref="ClusterCut"/>: one checkpoint of each node, with its log up to the cut.</summary>
 internal sealed record ClusterCheckpoints(Ring Ring, Moment Cut, IReadOnlyList<ClusterCheckpoints.Part> Parts)

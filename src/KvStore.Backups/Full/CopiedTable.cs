@@ -4,7 +4,7 @@ using KvStore.Storage.Inspection;
 using KvStore.Storage.Tables;
 using KvStore.Storage.Vfs;
 
-namespace KvStore.Data.Backups;
+namespace KvStore.Backups.Full;
 
 /// <summary>Checks a node's table that is stored under another name.</summary>
 /// <param name="Files">The file system of the copy.</param>

@@ -1,6 +1,6 @@
 using KvStore.Storage.Vfs;
 
-namespace KvStore.Data.Backups;
+namespace KvStore.Backups.Full;
 
 /// <summary>Presents the files of a copy as one read-only directory, under the engine's names for them.</summary>
 internal sealed class CopyFileSystem(IFileSystem below, IReadOnlyDictionary<string, string> pathsByName) : IFileSystem

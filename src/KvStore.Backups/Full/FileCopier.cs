@@ -1,6 +1,6 @@
 using KvStore.Core.Identity;
 
-namespace KvStore.Data.Backups;
+namespace KvStore.Backups.Full;
 
 /// <summary>
 /// Copies the checkpoint files that the backup directory lacks, in chunks and within the rate limit. Concurrent calls must be for

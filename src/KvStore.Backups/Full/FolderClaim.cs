@@ -1,7 +1,7 @@
 using KvStore.Storage;
 using KvStore.Storage.Vfs;
 
-namespace KvStore.Data.Backups;
+namespace KvStore.Backups.Full;
 
 /// <summary>
 /// A writer's hold on a folder. The lock moves with the folder, but the writer uses paths. An empty file with the writer's id

@@ -1,4 +1,4 @@
-namespace KvStore.Data.Backups;
+namespace KvStore.Backups.Full;
 
 /// <summary>What a follower knows about the cluster's time, so that the cut of a base agrees with those of the rounds.</summary>
 /// <param name="Stamp">The stamp of the last round's cut.</param>

@@ -1,6 +1,6 @@
 using KvStore.Core.Identity;
 
-namespace KvStore.Data.Backups;
+namespace KvStore.Backups.Full;
 
 /// <summary>
 /// The cluster operations that a backup needs. A method that addresses one node throws <see cref="NodeUnavailableException"/> if

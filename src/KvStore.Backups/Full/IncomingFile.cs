@@ -1,8 +1,8 @@
 using System.Security.Cryptography;
-using KvStore.Data.Archives;
+using KvStore.Backups.Continuous;
 using KvStore.Storage.Vfs;
 
-namespace KvStore.Data.Backups;
+namespace KvStore.Backups.Full;
 
 /// <summary>
 /// A file that is being received into a folder of backups. Disposing it keeps the partial file for the next run. Not thread-safe.

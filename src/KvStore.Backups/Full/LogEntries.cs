@@ -3,7 +3,7 @@ using KvStore.Storage.CommitLog;
 using KvStore.Storage.Format;
 using KvStore.Storage.Retention;
 
-namespace KvStore.Data.Backups;
+namespace KvStore.Backups.Full;
 
 /// <summary>
 /// The encoding in which a node serves its commit log (docs/internals/cuts.md). In a skip and in a part of an image, the count

@@ -1,9 +1,10 @@
+using KvStore.Data;
 using KvStore.Storage;
 using KvStore.Storage.Format;
 using KvStore.Storage.Retention;
 using OperationCodec = KvStore.Storage.CommitLog.Operations;
 
-namespace KvStore.Data.Backups;
+namespace KvStore.Backups.Full;
 
 /// <summary>A batch or a skip of a node's commit log, or a part of an ingested table or of an image.</summary>
 /// <param name="First">The sequence number after the previous entry's last.</param>

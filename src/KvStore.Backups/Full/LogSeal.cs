@@ -1,7 +1,8 @@
 using KvStore.Core.Identity;
 using KvStore.Core.Placement;
+using KvStore.Data;
 
-namespace KvStore.Data.Backups;
+namespace KvStore.Backups.Full;
 
 /// <summary>A node's promise that a durable prefix of its commit log has all its writes below a stamp.</summary>
 /// <param name="Node">The node.</param>

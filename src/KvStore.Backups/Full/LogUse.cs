@@ -1,4 +1,4 @@
-namespace KvStore.Data.Backups;
+namespace KvStore.Backups.Full;
 
 /// <summary>How long a node keeps its commit log for the holder of a checkpoint.</summary>
 internal enum LogUse

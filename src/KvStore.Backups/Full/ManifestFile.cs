@@ -1,10 +1,11 @@
 using System.Runtime.InteropServices;
 using System.Text;
 using System.Text.Json;
+using KvStore.Backups.Continuous;
+using KvStore.Backups.Restore;
 using KvStore.Core.Placement;
-using KvStore.Data.Archives;
 
-namespace KvStore.Data.Backups;
+namespace KvStore.Backups.Full;
 
 /// <summary>Encodes and decodes manifests, catalogs and plans: JSON in an envelope with a format number and a checksum.</summary>
 internal static class ManifestFile

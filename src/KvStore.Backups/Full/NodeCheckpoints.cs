@@ -2,10 +2,11 @@ using System.Collections.Concurrent;
 using KvStore.Core.Identity;
 using KvStore.Core.PartitionLogs;
 using KvStore.Core.Placement;
+using KvStore.Data;
 using KvStore.Storage;
 using KvStore.Storage.Vfs;
 
-namespace KvStore.Data.Backups;
+namespace KvStore.Backups.Full;
 
 /// <summary>
 /// The checkpoints that a node keeps while they are copied, as hard links in a folder inside its data directory. They keep

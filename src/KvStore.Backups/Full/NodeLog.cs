@@ -1,12 +1,13 @@
 using System.Buffers;
+using KvStore.Backups.Continuous;
 using KvStore.Core.Identity;
 using KvStore.Core.Placement;
 using KvStore.Core.Replication;
-using KvStore.Data.Archives;
+using KvStore.Data;
 using KvStore.Storage;
 using KvStore.Storage.Retention;
 
-namespace KvStore.Data.Backups;
+namespace KvStore.Backups.Full;
 
 /// <summary>
 /// A node's commit log, as backups seal, read and release it (docs/internals/cuts.md). Owned by <see cref="NodeCheckpoints"/>,

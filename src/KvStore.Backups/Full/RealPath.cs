@@ -1,4 +1,4 @@
-namespace KvStore.Data.Backups;
+namespace KvStore.Backups.Full;
 
 /// <summary>Compares directories, whose paths may lead through symbolic links.</summary>
 internal static class RealPath

@@ -5,7 +5,7 @@ using KvStore.Core.Coordination;
 using KvStore.Core.Identity;
 using KvStore.Core.Placement;
 
-namespace KvStore.Data.Backups;
+namespace KvStore.Backups.Full;
 
 /// <summary>
 /// A ring as stored in a manifest. The member names are part of the format, and must not follow renames in <see cref="Ring"/>.

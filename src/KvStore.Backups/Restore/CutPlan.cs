@@ -1,6 +1,7 @@
-using KvStore.Data.Backups;
+using KvStore.Backups.Continuous;
+using KvStore.Backups.Full;
 
-namespace KvStore.Data.Archives;
+namespace KvStore.Backups.Restore;
 
 /// <summary>What must be read to restore one time. Each stamp between the two seals is a valid cut of all the nodes.</summary>
 /// <param name="Manifest">The newest backup that provides a base.</param>

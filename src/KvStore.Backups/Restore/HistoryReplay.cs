@@ -1,8 +1,8 @@
-using KvStore.Data.Backups;
+using KvStore.Backups.Full;
 using KvStore.Storage;
 using KvStore.Storage.Format;
 
-namespace KvStore.Data.Archives;
+namespace KvStore.Backups.Restore;
 
 /// <summary>
 /// Reads a node's log from its base up to a cut. Not thread-safe.

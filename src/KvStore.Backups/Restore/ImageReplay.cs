@@ -1,9 +1,9 @@
-using KvStore.Data.Backups;
+using KvStore.Backups.Full;
 using KvStore.Storage;
 using KvStore.Storage.Images;
 using KvStore.Storage.Retention;
 
-namespace KvStore.Data.Archives;
+namespace KvStore.Backups.Restore;
 
 /// <summary>
 /// Imports the images of a node's log into a store that is being restored. Owned by a <see cref="HistoryReplay"/>. Not

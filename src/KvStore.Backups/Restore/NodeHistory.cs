@@ -1,7 +1,8 @@
 using System.Text.Json.Serialization;
-using KvStore.Data.Backups;
+using KvStore.Backups.Continuous;
+using KvStore.Backups.Full;
 
-namespace KvStore.Data.Archives;
+namespace KvStore.Backups.Restore;
 
 /// <summary>A node's checkpoint in a backup, and the log that follows it. The first chunk may begin before it.</summary>
 internal sealed record NodeHistory(string Backup, NodeCopy Base, IReadOnlyList<LogChunk> Chunks)

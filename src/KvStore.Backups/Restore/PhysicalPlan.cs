@@ -1,4 +1,4 @@
-namespace KvStore.Data.Archives;
+namespace KvStore.Backups.Restore;
 
 /// <summary>
 /// The plan of a physical restore, which all its nodes read (docs/internals/restore.md#physical-restore). Immutable.

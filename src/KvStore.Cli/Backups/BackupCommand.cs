@@ -1,12 +1,12 @@
 using System.CommandLine;
-using KvStore.Cli.Backups;
+using KvStore.Backups.Continuous;
+using KvStore.Backups.Full;
+using KvStore.Cli.Commands;
 using KvStore.Cli.Nodes;
 using KvStore.Cli.Output;
-using KvStore.Data.Archives;
-using KvStore.Data.Backups;
 using KvStore.Storage;
 
-namespace KvStore.Cli.Commands;
+namespace KvStore.Cli.Backups;
 
 /// <summary>kv backup: copies a running cluster into a folder or S3, once or continuously, or lists the backups there.</summary>
 internal sealed class BackupCommand

@@ -1,10 +1,10 @@
 using System.Globalization;
+using KvStore.Backups.Continuous;
+using KvStore.Backups.Full;
 using KvStore.Cli.Commands;
 using KvStore.Cli.Nodes;
 using KvStore.Cli.Output;
 using KvStore.Core.Identity;
-using KvStore.Data.Archives;
-using KvStore.Data.Backups;
 
 namespace KvStore.Cli.Backups;
 

@@ -3,8 +3,8 @@ using System.Net;
 using System.Net.Http.Headers;
 using System.Net.Http.Json;
 using System.Text.Json;
+using KvStore.Backups.Full;
 using KvStore.Cli.Nodes;
-using KvStore.Data.Backups;
 
 namespace KvStore.Cli.Backups;
 

@@ -1,9 +1,9 @@
+using KvStore.Backups.Continuous;
+using KvStore.Backups.Full;
+using KvStore.Cli.Backups.Restore;
 using KvStore.Cli.Commands;
 using KvStore.Cli.Nodes;
 using KvStore.Cli.Output;
-using KvStore.Cli.Restoring;
-using KvStore.Data.Archives;
-using KvStore.Data.Backups;
 
 namespace KvStore.Cli.Backups;
 

@@ -1,6 +1,6 @@
+using KvStore.Backups.Full;
 using KvStore.Backups.S3;
 using KvStore.Core.Identity;
-using KvStore.Data.Backups;
 
 namespace KvStore.Cli.Backups;
 

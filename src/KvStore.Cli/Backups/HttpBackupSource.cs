@@ -1,8 +1,9 @@
 using System.Collections.Concurrent;
+using KvStore.Backups.Continuous;
+using KvStore.Backups.Full;
 using KvStore.Core.Identity;
 using KvStore.Core.Placement;
-using KvStore.Data.Archives;
-using KvStore.Data.Backups;
+using KvStore.Data;
 
 namespace KvStore.Cli.Backups;
 

@@ -1,5 +1,5 @@
 using System.Globalization;
-using KvStore.Data.Archives;
+using KvStore.Backups.Continuous;
 
 namespace KvStore.Cli.Backups;
 

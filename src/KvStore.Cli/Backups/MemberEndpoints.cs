@@ -1,8 +1,8 @@
 using System.Collections.Concurrent;
 using System.Text.Json;
+using KvStore.Backups.Full;
 using KvStore.Cli.Nodes;
 using KvStore.Core.Identity;
-using KvStore.Data.Backups;
 
 namespace KvStore.Cli.Backups;
 

@@ -1,8 +1,8 @@
 using System.Text.Json;
+using KvStore.Backups.Continuous;
+using KvStore.Backups.Full;
 using KvStore.Cli.Nodes;
 using KvStore.Cli.Output;
-using KvStore.Data.Archives;
-using KvStore.Data.Backups;
 
 namespace KvStore.Cli.Backups;
 

@@ -1,6 +1,6 @@
 using System.Globalization;
+using KvStore.Backups.Continuous;
 using KvStore.Cli.Output;
-using KvStore.Data.Archives;
 
 namespace KvStore.Cli.Backups;
 

@@ -1,6 +1,6 @@
+using KvStore.Backups.Continuous;
+using KvStore.Backups.Full;
 using KvStore.Cli.Output;
-using KvStore.Data.Archives;
-using KvStore.Data.Backups;
 using KvStore.Storage;
 
 namespace KvStore.Cli.Backups;

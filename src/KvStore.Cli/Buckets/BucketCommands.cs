@@ -1,8 +1,9 @@
 using System.CommandLine;
+using KvStore.Cli.Commands;
 using KvStore.Cli.Nodes;
 using KvStore.Cli.Output;
 
-namespace KvStore.Cli.Commands;
+namespace KvStore.Cli.Buckets;
 
 /// <summary>
 /// kv bucket list|create|change|empty|drop. The ring's members agree on each change, which takes effect on all nodes with the

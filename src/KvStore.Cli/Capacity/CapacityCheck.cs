@@ -1,10 +1,11 @@
 using System.CommandLine;
 using System.Text.Json;
 using Akka.Actor;
-using KvStore.Cli.Backups;
 using KvStore.Cli.Commands;
-using KvStore.Cli.Exports;
 using KvStore.Cli.Nodes;
+using KvStore.Cli.Output;
+using KvStore.Cli.Transfer;
+using KvStore.Cli.Transfer.Keys;
 using KvStore.Core.Binary;
 using KvStore.Core.Buckets;
 using KvStore.Core.Identity;

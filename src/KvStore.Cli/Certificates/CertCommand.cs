@@ -2,10 +2,9 @@ using System.CommandLine;
 using System.Globalization;
 using System.Security.Cryptography.X509Certificates;
 using KvStore.Cli.Accounts;
-using KvStore.Cli.Certificates;
 using KvStore.Cli.Output;
 
-namespace KvStore.Cli.Commands;
+namespace KvStore.Cli.Certificates;
 
 /// <summary>kv cert: creates a cluster's certificate authority, node certificates and client certificates.</summary>
 internal static class CertCommand

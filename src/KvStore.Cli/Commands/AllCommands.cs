@@ -1,6 +1,21 @@
 using System.CommandLine;
 using KvStore.Cli.Accounts;
+using KvStore.Cli.Backups;
+using KvStore.Cli.Backups.Restore;
+using KvStore.Cli.Buckets;
+using KvStore.Cli.Certificates;
+using KvStore.Cli.Demo;
+using KvStore.Cli.Dumps;
 using KvStore.Cli.Help;
+using KvStore.Cli.Journals;
+using KvStore.Cli.Keys;
+using KvStore.Cli.LocalCluster;
+using KvStore.Cli.Maintenance;
+using KvStore.Cli.Membership;
+using KvStore.Cli.Shell;
+using KvStore.Cli.ShellCompletion;
+using KvStore.Cli.Transfer;
+using KvStore.Cli.Upgrades;
 
 namespace KvStore.Cli.Commands;
 

@@ -1,9 +1,8 @@
 using System.CommandLine;
 using System.ComponentModel;
-using KvStore.Cli.Demo;
 using KvStore.Cli.Output;
 
-namespace KvStore.Cli.Commands;
+namespace KvStore.Cli.Demo;
 
 /// <summary>kv demo: runs <see cref="DemoSteps"/> on a temporary cluster, and removes the cluster however they end.</summary>
 internal static class DemoCommand

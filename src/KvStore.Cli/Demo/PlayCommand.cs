@@ -1,9 +1,10 @@
 using System.CommandLine;
 using KvStore.Cli.LocalCluster;
+using KvStore.Cli.Membership;
 using KvStore.Cli.Nodes;
 using KvStore.Cli.Output;
 
-namespace KvStore.Cli.Commands;
+namespace KvStore.Cli.Demo;
 
 /// <summary>
 /// kv play: the actions of the web UI's playground. A node runs this command instead of sending signals itself, so that

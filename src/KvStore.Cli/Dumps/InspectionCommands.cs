@@ -1,13 +1,12 @@
 using System.CommandLine;
+using KvStore.Backups.Full;
 using KvStore.Cli.Backups;
-using KvStore.Cli.Dumps;
 using KvStore.Cli.Output;
 using KvStore.Data;
-using KvStore.Data.Backups;
 using KvStore.Storage;
 using KvStore.Storage.Inspection;
 
-namespace KvStore.Cli.Commands;
+namespace KvStore.Cli.Dumps;
 
 /// <summary>
 /// Read-only commands that inspect a store's files. Exit code 1 means that a file is corrupt, unrecognized or missing.

@@ -7,9 +7,9 @@ using KvStore.Core.Rows;
 using KvStore.Core.Strong;
 using KvStore.Core.Transactions;
 using KvStore.Data;
+using KvStore.DynamoDb.Tables.Partitions;
+using KvStore.DynamoDb.Tables.Values;
 using KvStore.Storage;
-using KvStore.Tables.Partitions;
-using KvStore.Tables.Values;
 using KvStore.Upgrade.Registers;
 using KvStore.Wire;
 

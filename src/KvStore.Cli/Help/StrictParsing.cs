@@ -1,6 +1,6 @@
 using System.CommandLine;
 using System.CommandLine.Parsing;
-using KvStore.Cli.Commands;
+using KvStore.Cli.Shell;
 
 namespace KvStore.Cli.Help;
 

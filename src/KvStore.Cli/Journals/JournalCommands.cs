@@ -1,12 +1,15 @@
 using System.CommandLine;
 using System.Text;
 using System.Text.Json;
+using KvStore.Cli.Commands;
 using KvStore.Cli.Nodes;
 using KvStore.Cli.Output;
+using KvStore.Cli.Transfer;
+using KvStore.Cli.Transfer.Journals;
 using KvStore.Core.Identity;
 using KvStore.Core.Journals;
 
-namespace KvStore.Cli.Commands;
+namespace KvStore.Cli.Journals;
 
 /// <summary>kv journal: shows and purges the contents of event journals, through the HTTP API.</summary>
 internal sealed class JournalCommands

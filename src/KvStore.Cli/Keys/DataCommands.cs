@@ -2,13 +2,14 @@ using System.Buffers.Text;
 using System.CommandLine;
 using System.Text;
 using System.Text.Unicode;
+using KvStore.Cli.Commands;
 using KvStore.Cli.Nodes;
 using KvStore.Cli.Output;
 using KvStore.Client;
 using KvStore.Core.Buckets;
 using KvStore.Core.Identity;
 
-namespace KvStore.Cli.Commands;
+namespace KvStore.Cli.Keys;
 
 /// <summary>kv put, get and delete: one key, through the .NET client.</summary>
 internal static class DataCommands

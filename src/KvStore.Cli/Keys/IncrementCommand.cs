@@ -1,10 +1,11 @@
 using System.CommandLine;
 using System.Globalization;
+using KvStore.Cli.Commands;
 using KvStore.Cli.Nodes;
 using KvStore.Cli.Output;
 using KvStore.Client;
 
-namespace KvStore.Cli.Commands;
+namespace KvStore.Cli.Keys;
 
 /// <summary>kv increment: a counter in any kind of bucket, through the .NET client.</summary>
 internal static class IncrementCommand

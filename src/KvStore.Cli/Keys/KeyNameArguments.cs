@@ -1,7 +1,7 @@
 using System.CommandLine;
 using System.Text;
 
-namespace KvStore.Cli.Commands;
+namespace KvStore.Cli.Keys;
 
 /// <summary>KEY, --hex and --bucket, shared by all commands that take one key.</summary>
 internal sealed class KeyNameArguments

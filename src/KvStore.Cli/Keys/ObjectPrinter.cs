@@ -1,15 +1,16 @@
 using System.Text.Json;
-using KvStore.Cli.Exports;
+using KvStore.Cli.Commands;
 using KvStore.Cli.Nodes;
 using KvStore.Cli.Output;
+using KvStore.Cli.Transfer;
 using KvStore.Client;
-using KvStore.Commands.Arrays;
-using KvStore.Commands.Calls;
-using KvStore.Commands.Streams;
 using KvStore.Core.Identity;
 using KvStore.Core.Objects;
+using KvStore.Redis.Commands.Arrays;
+using KvStore.Redis.Commands.Calls;
+using KvStore.Redis.Commands.Streams;
 
-namespace KvStore.Cli.Commands;
+namespace KvStore.Cli.Keys;
 
 /// <summary>
 /// Implements kv get for a hash, list, set, sorted set or stream. Memory use does not depend on the object's size: each page is

@@ -3,7 +3,7 @@ using KvStore.Client;
 using KvStore.Core.Coordination;
 using KvStore.Core.Identity;
 
-namespace KvStore.Cli.Commands;
+namespace KvStore.Cli.Keys;
 
 /// <summary>The per-request options of a read or write: --n, --r or --w, --pr or --pw, --dw, --strict and --timeout.</summary>
 internal sealed class RequestOptions(bool isRead)

@@ -1,9 +1,10 @@
+using KvStore.Cli.Commands;
 using KvStore.Cli.Nodes;
 using KvStore.Cli.Output;
 using KvStore.Client;
 using KvStore.Core.Identity;
 
-namespace KvStore.Cli.Commands;
+namespace KvStore.Cli.Keys;
 
 /// <summary>
 /// Implements kv put, get and delete for strong buckets, whose keys have a version instead of siblings and a context.

@@ -1,11 +1,13 @@
 using System.CommandLine;
 using System.Text.Unicode;
+using KvStore.Cli.Commands;
 using KvStore.Cli.Nodes;
 using KvStore.Cli.Output;
+using KvStore.Cli.Transfer;
 using KvStore.Client;
 using KvStore.Core.Identity;
 
-namespace KvStore.Cli.Commands;
+namespace KvStore.Cli.Keys;
 
 /// <summary>kv watch: prints the changes of a key or a prefix, through the .NET client.</summary>
 internal sealed class WatchCommand

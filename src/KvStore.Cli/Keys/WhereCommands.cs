@@ -1,9 +1,10 @@
 using System.CommandLine;
 using System.Text.Json;
+using KvStore.Cli.Commands;
 using KvStore.Cli.Nodes;
 using KvStore.Cli.Output;
 
-namespace KvStore.Cli.Commands;
+namespace KvStore.Cli.Keys;
 
 /// <summary>
 /// Commands that show where a key is stored: locate uses the ring, and explain queries every node that may hold it.

@@ -1,8 +1,8 @@
 using System.Text;
 using System.Text.Json;
+using KvStore.Backups.Full;
 using KvStore.Cli.Certificates;
 using KvStore.Cli.Nodes;
-using KvStore.Data.Backups;
 using KvStore.Storage;
 using KvStore.Storage.Vfs;
 using KvStore.Transport.Delays;

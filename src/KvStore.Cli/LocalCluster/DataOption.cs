@@ -1,6 +1,6 @@
 using System.CommandLine;
 
-namespace KvStore.Cli.Commands;
+namespace KvStore.Cli.LocalCluster;
 
 /// <summary>The --data DIR option, shared by all commands that use the local cluster.</summary>
 internal static class DataOption

@@ -1,8 +1,7 @@
 using System.CommandLine;
-using KvStore.Cli.LocalCluster;
 using KvStore.Cli.Output;
 
-namespace KvStore.Cli.Commands;
+namespace KvStore.Cli.LocalCluster;
 
 /// <summary>kv down: stops the nodes that kv up started, and leaves their data.</summary>
 internal static class DownCommand

@@ -1,9 +1,8 @@
 using System.CommandLine;
 using System.Text;
-using KvStore.Cli.LocalCluster;
 using KvStore.Cli.Output;
 
-namespace KvStore.Cli.Commands;
+namespace KvStore.Cli.LocalCluster;
 
 /// <summary>kv logs: prints the log files of the nodes that kv up started, even of stopped ones.</summary>
 internal sealed class LogsCommand

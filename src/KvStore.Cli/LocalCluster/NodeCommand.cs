@@ -1,9 +1,8 @@
 using System.CommandLine;
 using System.Diagnostics;
-using KvStore.Cli.LocalCluster;
 using KvStore.Transport.Processes;
 
-namespace KvStore.Cli.Commands;
+namespace KvStore.Cli.LocalCluster;
 
 /// <summary>kv node: runs one node in the foreground, logging to the terminal.</summary>
 internal static class NodeCommand

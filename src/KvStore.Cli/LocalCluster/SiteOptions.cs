@@ -1,8 +1,7 @@
 using System.CommandLine;
-using KvStore.Cli.LocalCluster;
 using KvStore.Transport.Delays;
 
-namespace KvStore.Cli.Commands;
+namespace KvStore.Cli.LocalCluster;
 
 /// <summary>The options of kv up that divide a cluster into sites, and set the distance between them.</summary>
 internal sealed class SiteOptions

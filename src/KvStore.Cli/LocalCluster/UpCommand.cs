@@ -2,15 +2,15 @@ using System.CommandLine;
 using System.Diagnostics;
 using System.Globalization;
 using System.Runtime.InteropServices;
-using KvStore.Cli.LocalCluster;
+using KvStore.Cli.Backups.Restore;
+using KvStore.Cli.Commands;
 using KvStore.Cli.Nodes;
 using KvStore.Cli.Output;
-using KvStore.Cli.Restoring;
 using KvStore.Cli.Upgrades;
 using KvStore.Core.Buckets;
 using KvStore.Transport.Delays;
 
-namespace KvStore.Cli.Commands;
+namespace KvStore.Cli.LocalCluster;
 
 /// <summary>kv up: a cluster of node processes on this machine.</summary>
 internal static class UpCommand

@@ -1,10 +1,10 @@
 using System.CommandLine;
 using System.Text.Json;
-using KvStore.Cli.Backups;
+using KvStore.Cli.Commands;
 using KvStore.Cli.Nodes;
 using KvStore.Cli.Output;
 
-namespace KvStore.Cli.Commands;
+namespace KvStore.Cli.Maintenance;
 
 /// <summary>kv compact: starts a full compaction on each node, and waits until all have ended.</summary>
 internal static class CompactCommand

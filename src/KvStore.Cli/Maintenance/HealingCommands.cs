@@ -1,9 +1,10 @@
 using System.CommandLine;
 using System.Text.Json;
+using KvStore.Cli.Commands;
 using KvStore.Cli.Nodes;
 using KvStore.Cli.Output;
 
-namespace KvStore.Cli.Commands;
+namespace KvStore.Cli.Maintenance;
 
 /// <summary>Commands for the nodes' background work and resource usage: hints, anti-entropy, repair and stats.</summary>
 internal static class HealingCommands

@@ -1,11 +1,11 @@
 using System.CommandLine;
 using System.Diagnostics;
 using System.Text.Json;
-using KvStore.Cli.Backups;
+using KvStore.Cli.Commands;
 using KvStore.Cli.Nodes;
 using KvStore.Cli.Output;
 
-namespace KvStore.Cli.Commands;
+namespace KvStore.Cli.Maintenance;
 
 /// <summary>kv repair: scrubs and heals each node, compares its copies with the others, and waits for the result.</summary>
 internal static class RepairCommand

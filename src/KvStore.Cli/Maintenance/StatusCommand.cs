@@ -1,10 +1,12 @@
 using System.CommandLine;
 using System.Text.Json;
+using KvStore.Cli.Commands;
 using KvStore.Cli.LocalCluster;
+using KvStore.Cli.Membership;
 using KvStore.Cli.Nodes;
 using KvStore.Cli.Output;
 
-namespace KvStore.Cli.Commands;
+namespace KvStore.Cli.Maintenance;
 
 /// <summary>
 /// kv status: shows the status that each node of the local cluster reports. With --node, shows that node's view of itself and the

@@ -1,9 +1,10 @@
 using System.CommandLine;
 using System.Text.Json;
+using KvStore.Cli.Commands;
 using KvStore.Cli.Nodes;
 using KvStore.Cli.Output;
 
-namespace KvStore.Cli.Commands;
+namespace KvStore.Cli.Membership;
 
 /// <summary>kv leave: stages a node's departure. With --self, the contacted node leaves at once, if that is safe.</summary>
 internal static class LeaveCommand

@@ -1,7 +1,8 @@
+using KvStore.Cli.Commands;
 using KvStore.Cli.LocalCluster;
 using KvStore.Cli.Output;
 
-namespace KvStore.Cli.Commands;
+namespace KvStore.Cli.Membership;
 
 /// <summary>
 /// kv recover --accept-risk without --lost: lets stopped nodes start from data directories that have gone back in time, after the

@@ -3,7 +3,7 @@ using System.Text.Json;
 using KvStore.Cli.LocalCluster;
 using KvStore.Cli.Output;
 
-namespace KvStore.Cli.Commands;
+namespace KvStore.Cli.Membership;
 
 /// <summary>
 /// kv recover: starts a new generation of a ring whose majority is permanently lost. It runs offline on one surviving node (in a

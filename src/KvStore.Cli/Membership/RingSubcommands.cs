@@ -1,10 +1,11 @@
 using System.CommandLine;
 using System.Text.Json;
+using KvStore.Cli.Commands;
 using KvStore.Cli.LocalCluster;
 using KvStore.Cli.Nodes;
 using KvStore.Cli.Output;
 
-namespace KvStore.Cli.Commands;
+namespace KvStore.Cli.Membership;
 
 /// <summary>Commands that show the ring, and that plan, commit, cancel or clear a ring change.</summary>
 internal static class RingSubcommands

@@ -1,9 +1,10 @@
 using System.CommandLine;
 using System.Text.Json;
+using KvStore.Cli.Commands;
 using KvStore.Cli.Nodes;
 using KvStore.Cli.Output;
 
-namespace KvStore.Cli.Commands;
+namespace KvStore.Cli.Membership;
 
 /// <summary>kv sites: shows what losing each site would do, sets the sites and their order, or turns them off.</summary>
 internal static class SitesCommand

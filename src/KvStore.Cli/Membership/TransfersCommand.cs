@@ -1,10 +1,11 @@
 using System.CommandLine;
 using System.Text.Json;
+using KvStore.Cli.Commands;
 using KvStore.Cli.Nodes;
 using KvStore.Cli.Output;
 using Spectre.Console;
 
-namespace KvStore.Cli.Commands;
+namespace KvStore.Cli.Membership;
 
 /// <summary>
 /// kv transfers: shows the partitions being transferred. With --watch, shows progress until all transfers finish, as a progress

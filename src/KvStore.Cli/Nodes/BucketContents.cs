@@ -1,5 +1,4 @@
 using System.Text.Json;
-using KvStore.Cli.Backups;
 using KvStore.Cli.Output;
 
 namespace KvStore.Cli.Nodes;

@@ -1,5 +1,4 @@
 using System.CommandLine;
-using KvStore.Cli.Commands;
 using KvStore.Cli.LocalCluster;
 
 namespace KvStore.Cli.Nodes;

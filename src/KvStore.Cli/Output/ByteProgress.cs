@@ -1,6 +1,4 @@
-using KvStore.Cli.Output;
-
-namespace KvStore.Cli.Backups;
+namespace KvStore.Cli.Output;
 
 /// <summary>A <see cref="ProgressLine"/> that counts bytes. Thread-safe.</summary>
 internal sealed class ByteProgress(string doing) : IDisposable

@@ -1,7 +1,7 @@
 using System.Globalization;
 using System.Text.RegularExpressions;
 
-namespace KvStore.Cli.Backups;
+namespace KvStore.Cli.Output;
 
 /// <summary>Formats and parses byte counts. K, M and G are powers of 1,024, as in curl and rsync.</summary>
 internal static partial class ByteSize

@@ -1,5 +1,4 @@
 using System.Text.Json;
-using KvStore.Cli.Backups;
 
 namespace KvStore.Cli.Output;
 

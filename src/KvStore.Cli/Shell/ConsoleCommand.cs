@@ -3,10 +3,9 @@ using System.Globalization;
 using System.Net;
 using KvStore.Cli.LocalCluster;
 using KvStore.Cli.Nodes;
-using KvStore.Cli.Shell;
 using Petabridge.Cmd.Protocol;
 
-namespace KvStore.Cli.Commands;
+namespace KvStore.Cli.Shell;
 
 /// <summary>kv console: a node's operator console, as a shell or for one command.</summary>
 internal static class ConsoleCommand

@@ -1,6 +1,6 @@
 using System.CommandLine;
 
-namespace KvStore.Cli.Commands;
+namespace KvStore.Cli.ShellCompletion;
 
 /// <summary>kv completion bash|zsh: prints the tab completion script for that shell.</summary>
 internal static class CompletionCommand

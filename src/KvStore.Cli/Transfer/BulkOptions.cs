@@ -1,11 +1,10 @@
 using System.CommandLine;
 using System.Text;
-using KvStore.Cli.Exports;
-using KvStore.Cli.Rows;
-using KvStore.Commands;
+using KvStore.Cli.Transfer.Formats;
+using KvStore.Cli.Transfer.Keys;
 using KvStore.Core.Identity;
 
-namespace KvStore.Cli.Commands;
+namespace KvStore.Cli.Transfer;
 
 /// <summary>The options that kv export and kv import share.</summary>
 internal sealed class BulkOptions(string usualFormat)

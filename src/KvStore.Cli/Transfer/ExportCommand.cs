@@ -1,14 +1,16 @@
 using System.CommandLine;
 using System.Diagnostics;
-using KvStore.Cli.Exports;
+using KvStore.Cli.Commands;
 using KvStore.Cli.Nodes;
 using KvStore.Cli.Output;
-using KvStore.Cli.Rows;
+using KvStore.Cli.Transfer.Formats;
+using KvStore.Cli.Transfer.Keys;
+using KvStore.Cli.Transfer.Tables;
 using KvStore.Core.Accounts;
 using KvStore.Core.Buckets;
 using KvStore.Core.Identity;
 
-namespace KvStore.Cli.Commands;
+namespace KvStore.Cli.Transfer;
 
 /// <summary>kv export: the keys of a running cluster, as JSON lines, CSV or a Redis RDB file, or its tables.</summary>
 internal sealed class ExportCommand

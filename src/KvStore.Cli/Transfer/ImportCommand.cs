@@ -1,17 +1,19 @@
 using System.CommandLine;
 using System.Diagnostics;
 using System.Security.Cryptography;
+using KvStore.Backups.Full;
 using KvStore.Cli.Capacity;
-using KvStore.Cli.Exports;
+using KvStore.Cli.Commands;
 using KvStore.Cli.Nodes;
 using KvStore.Cli.Output;
-using KvStore.Cli.Rows;
-using KvStore.Cli.TableFiles;
+using KvStore.Cli.Transfer.Bulk;
+using KvStore.Cli.Transfer.Formats;
+using KvStore.Cli.Transfer.Keys;
+using KvStore.Cli.Transfer.Tables;
 using KvStore.Core.Accounts;
 using KvStore.Core.Placement;
-using KvStore.Data.Backups;
 
-namespace KvStore.Cli.Commands;
+namespace KvStore.Cli.Transfer;
 
 /// <summary>kv import: checks a whole file, and then writes its keys, or the items of its DynamoDB tables.</summary>
 internal sealed class ImportCommand

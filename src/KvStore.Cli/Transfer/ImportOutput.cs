@@ -1,9 +1,10 @@
-using KvStore.Cli.Exports;
+using KvStore.Cli.Commands;
 using KvStore.Cli.Output;
-using KvStore.Cli.Rows;
-using KvStore.Commands.Dumps;
+using KvStore.Cli.Transfer.Formats;
+using KvStore.Cli.Transfer.Keys;
+using KvStore.Redis.Commands.Dumps;
 
-namespace KvStore.Cli.Commands;
+namespace KvStore.Cli.Transfer;
 
 /// <summary>Tells the user of kv import what the check of a file has found, and what was imported.</summary>
 internal static class ImportOutput

@@ -1,7 +1,7 @@
 using System.Threading.RateLimiting;
 using KvStore.Core;
 
-namespace KvStore.Cli.Exports;
+namespace KvStore.Cli.Transfer;
 
 /// <summary>Limits the number of keys or items per second. It serves one caller at a time.</summary>
 internal sealed class RateLimit : IDisposable

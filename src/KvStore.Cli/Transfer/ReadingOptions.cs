@@ -1,7 +1,7 @@
 using System.CommandLine;
-using KvStore.Cli.Rows;
+using KvStore.Cli.Transfer.Formats;
 
-namespace KvStore.Cli.Commands;
+namespace KvStore.Cli.Transfer;
 
 /// <summary>The options of kv import that describe a file written by another tool.</summary>
 internal sealed class ReadingOptions

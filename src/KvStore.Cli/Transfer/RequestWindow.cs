@@ -1,4 +1,4 @@
-namespace KvStore.Cli.Exports;
+namespace KvStore.Cli.Transfer;
 
 /// <summary>
 /// Keeps many requests in flight and delivers their results in start order, so that a single position describes the progress. Not

@@ -2,7 +2,7 @@ using System.Diagnostics.CodeAnalysis;
 using KvStore.Cli.Nodes;
 using KvStore.Wire;
 
-namespace KvStore.Cli.Exports;
+namespace KvStore.Cli.Transfer;
 
 /// <summary>
 /// Retries a request until it succeeds or times out, because a node may restart during a long run. Thread-safe.

@@ -1,4 +1,6 @@
-namespace KvStore.Cli.Exports;
+using KvStore.Cli.Transfer.Keys;
+
+namespace KvStore.Cli.Transfer;
 
 /// <summary>
 /// Bounds the keys or items that an import may have sent. The bound is saved before they are sent, so that a resumed import knows

@@ -1,10 +1,11 @@
 using System.Diagnostics;
 using System.Security.Cryptography;
 using System.Text.Json;
+using KvStore.Cli.Transfer.Keys;
 using KvStore.Storage;
 using KvStore.Storage.Vfs;
 
-namespace KvStore.Cli.Exports;
+namespace KvStore.Cli.Transfer;
 
 /// <summary>
 /// The directory in which an unfinished export or import saves its progress. It is private to its owner and locked by one process

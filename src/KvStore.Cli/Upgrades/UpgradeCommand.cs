@@ -1,11 +1,11 @@
 using System.CommandLine;
 using System.Diagnostics;
+using KvStore.Cli.Commands;
 using KvStore.Cli.Nodes;
 using KvStore.Cli.Output;
-using KvStore.Cli.Upgrades;
 using KvStore.Core.Placement;
 
-namespace KvStore.Cli.Commands;
+namespace KvStore.Cli.Upgrades;
 
 /// <summary>
 /// kv upgrade DIR... converts the data of stopped nodes. kv upgrade --check changes nothing, and has the exit code 0 when any one

@@ -1,12 +1,12 @@
 using System.Buffers;
 using KvStore.Client.Requests;
-using KvStore.Commands;
-using KvStore.Commands.Calls;
-using KvStore.Commands.Expiries;
 using KvStore.Core.Buckets;
 using KvStore.Core.Identity;
 using KvStore.Core.RollingUpgrade;
 using KvStore.Hosting;
+using KvStore.Redis.Commands;
+using KvStore.Redis.Commands.Calls;
+using KvStore.Redis.Commands.Expiries;
 using KvStore.Transport;
 using KvStore.Wire;
 using Microsoft.Extensions.Caching.Distributed;

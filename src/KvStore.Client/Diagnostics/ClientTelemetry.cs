@@ -3,10 +3,10 @@ using System.Diagnostics.Metrics;
 using System.Runtime.CompilerServices;
 using Akka.Actor;
 using KvStore.Client.Requests;
-using KvStore.Commands.Expiries;
-using KvStore.Commands.Strings;
-using KvStore.Commands.Transactions;
 using KvStore.Core.StrongCalls;
+using KvStore.Redis.Commands.Expiries;
+using KvStore.Redis.Commands.Strings;
+using KvStore.Redis.Commands.Transactions;
 using Microsoft.Extensions.Logging;
 
 namespace KvStore.Client.Diagnostics;

@@ -1,7 +1,7 @@
-using KvStore.Commands;
-using KvStore.Commands.Calls;
-using KvStore.Commands.Codecs;
 using KvStore.Core.Calls;
+using KvStore.Redis.Commands;
+using KvStore.Redis.Commands.Calls;
+using KvStore.Redis.Commands.Codecs;
 using KvStore.Wire;
 
 namespace KvStore.Client.Requests;

@@ -1,7 +1,7 @@
-using KvStore.Commands;
-using KvStore.Commands.Calls;
-using KvStore.Commands.Transactions;
 using KvStore.Core.Identity;
+using KvStore.Redis.Commands;
+using KvStore.Redis.Commands.Calls;
+using KvStore.Redis.Commands.Transactions;
 using KvStore.Transport;
 using static KvStore.Client.Requests.CheckedArguments;
 

@@ -2,15 +2,15 @@ using System.Runtime.CompilerServices;
 using System.Text;
 using System.Text.Unicode;
 using KvStore.Client.Requests;
-using KvStore.Commands;
-using KvStore.Commands.Calls;
-using KvStore.Commands.Transactions;
 using KvStore.Core.Buckets;
 using KvStore.Core.Causality;
 using KvStore.Core.Identity;
 using KvStore.Core.Objects;
 using KvStore.Core.Placement;
 using KvStore.Core.StrongCalls;
+using KvStore.Redis.Commands;
+using KvStore.Redis.Commands.Calls;
+using KvStore.Redis.Commands.Transactions;
 using KvStore.Wire;
 
 namespace KvStore.Client.Typed;

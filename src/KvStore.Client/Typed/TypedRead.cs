@@ -1,4 +1,4 @@
-using KvStore.Commands.Transactions;
+using KvStore.Redis.Commands.Transactions;
 
 namespace KvStore.Client.Typed;
 

@@ -1,6 +1,6 @@
-using KvStore.Commands;
-using KvStore.Commands.Calls;
 using KvStore.Core.Identity;
+using KvStore.Redis.Commands;
+using KvStore.Redis.Commands.Calls;
 
 namespace KvStore.Client.Typed;
 

@@ -1,11 +1,11 @@
 using System.Text.Json;
-using KvStore.DynamoDb.Streams;
-using KvStore.Tables.Definitions;
-using KvStore.Tables.Errors;
-using KvStore.Tables.Validation;
-using static KvStore.DynamoDb.Administration.TableShapes;
+using KvStore.DynamoDb.Server.Streams;
+using KvStore.DynamoDb.Tables.Definitions;
+using KvStore.DynamoDb.Tables.Errors;
+using KvStore.DynamoDb.Tables.Validation;
+using static KvStore.DynamoDb.Server.Administration.TableShapes;
 
-namespace KvStore.DynamoDb.Administration;
+namespace KvStore.DynamoDb.Server.Administration;
 
 /// <summary>Validates CreateTable, with DynamoDB's checks in their order.</summary>
 internal static class CreateTableRequest

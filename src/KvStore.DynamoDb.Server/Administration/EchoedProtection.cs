@@ -1,12 +1,12 @@
 using System.Globalization;
 using System.Text.Json;
 using System.Text.Json.Nodes;
-using KvStore.DynamoDb.Operations;
-using KvStore.DynamoDb.Protocol;
-using KvStore.Tables.Definitions;
-using KvStore.Tables.Validation;
+using KvStore.DynamoDb.Server.Operations;
+using KvStore.DynamoDb.Server.Protocol;
+using KvStore.DynamoDb.Tables.Definitions;
+using KvStore.DynamoDb.Tables.Validation;
 
-namespace KvStore.DynamoDb.Administration;
+namespace KvStore.DynamoDb.Server.Administration;
 
 /// <summary>
 /// A table's encryption and point-in-time recovery, which a node for development stores and echoes without providing them, so

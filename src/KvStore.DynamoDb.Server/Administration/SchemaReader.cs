@@ -1,10 +1,10 @@
 using System.Text.Json;
-using KvStore.Tables.Definitions;
-using KvStore.Tables.Errors;
-using KvStore.Tables.Validation;
-using KvStore.Tables.Values;
+using KvStore.DynamoDb.Tables.Definitions;
+using KvStore.DynamoDb.Tables.Errors;
+using KvStore.DynamoDb.Tables.Validation;
+using KvStore.DynamoDb.Tables.Values;
 
-namespace KvStore.DynamoDb.Administration;
+namespace KvStore.DynamoDb.Server.Administration;
 
 /// <summary>Reads key schemas and indexes from a well-formed request, with DynamoDB's checks in their order.</summary>
 internal static class SchemaReader

@@ -1,13 +1,13 @@
 using System.Buffers.Binary;
 using System.Text.Json.Nodes;
-using KvStore.DynamoDb.Protocol;
-using KvStore.DynamoDb.Streams;
-using KvStore.Tables.Definitions;
-using KvStore.Tables.Streams;
-using static KvStore.DynamoDb.Protocol.ReplyJson;
+using KvStore.DynamoDb.Server.Protocol;
+using KvStore.DynamoDb.Server.Streams;
+using KvStore.DynamoDb.Tables.Definitions;
+using KvStore.DynamoDb.Tables.Streams;
 using Settings = System.Collections.Generic.IReadOnlyDictionary<string, string>;
+using static KvStore.DynamoDb.Server.Protocol.ReplyJson;
 
-namespace KvStore.DynamoDb.Administration;
+namespace KvStore.DynamoDb.Server.Administration;
 
 /// <summary>Builds DynamoDB's TableDescription.</summary>
 internal static class TableDescription

@@ -1,12 +1,12 @@
 using System.Text.Json;
 using System.Text.Json.Nodes;
-using KvStore.DynamoDb.Protocol;
-using KvStore.DynamoDb.Streams;
-using KvStore.Tables.Definitions;
-using KvStore.Tables.Errors;
-using KvStore.Tables.Validation;
+using KvStore.DynamoDb.Server.Protocol;
+using KvStore.DynamoDb.Server.Streams;
+using KvStore.DynamoDb.Tables.Definitions;
+using KvStore.DynamoDb.Tables.Errors;
+using KvStore.DynamoDb.Tables.Validation;
 
-namespace KvStore.DynamoDb.Administration;
+namespace KvStore.DynamoDb.Server.Administration;
 
 /// <summary>
 /// A table in the HTTP API and in exports: DynamoDB's TableDescription with the tags and the time to live, which it lacks.

@@ -1,13 +1,13 @@
 using System.Globalization;
 using System.Text.Json;
 using System.Text.Json.Nodes;
-using KvStore.DynamoDb.Operations;
-using KvStore.Tables.Definitions;
-using KvStore.Tables.Errors;
-using KvStore.Tables.Validation;
+using KvStore.DynamoDb.Server.Operations;
+using KvStore.DynamoDb.Tables.Definitions;
+using KvStore.DynamoDb.Tables.Errors;
+using KvStore.DynamoDb.Tables.Validation;
 using Settings = System.Collections.Generic.IReadOnlyDictionary<string, string>;
 
-namespace KvStore.DynamoDb.Administration;
+namespace KvStore.DynamoDb.Server.Administration;
 
 /// <summary>
 /// The settings of a table or a global index that are stored and echoed, and have no effect. Each is one JSON number or string,

@@ -1,8 +1,8 @@
 using System.Text.Json;
-using KvStore.Tables.Errors;
-using KvStore.Tables.Validation;
+using KvStore.DynamoDb.Tables.Errors;
+using KvStore.DynamoDb.Tables.Validation;
 
-namespace KvStore.DynamoDb.Administration;
+namespace KvStore.DynamoDb.Server.Administration;
 
 /// <summary>The shapes that several table operations share.</summary>
 internal static class TableShapes
@@ -22,7 +22,7 @@ internal static class TableShapes
         .Required()).Required().Length(1, 2));
 
     public static readonly (string, Shape) GlobalKeySchema =
-        ("KeySchema", KeySchema.Item2.Length(1, 2 * Tables.Definitions.KeySchema.MaxAttributes));
+        ("KeySchema", KeySchema.Item2.Length(1, 2 * KvStore.DynamoDb.Tables.Definitions.KeySchema.MaxAttributes));
 
     public static readonly (string, Shape) Projection = ("Projection", Shape.Structure(
         "Projection",

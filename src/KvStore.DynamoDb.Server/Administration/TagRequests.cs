@@ -1,9 +1,9 @@
 using System.Text.Json;
-using KvStore.Tables.Definitions;
-using KvStore.Tables.Errors;
-using KvStore.Tables.Validation;
+using KvStore.DynamoDb.Tables.Definitions;
+using KvStore.DynamoDb.Tables.Errors;
+using KvStore.DynamoDb.Tables.Validation;
 
-namespace KvStore.DynamoDb.Administration;
+namespace KvStore.DynamoDb.Server.Administration;
 
 /// <summary>Reads the tags of CreateTable and TagResource, and adds them to a table.</summary>
 internal static class TagRequests

@@ -1,9 +1,9 @@
 using KvStore.Core.Accounts;
-using KvStore.DynamoDb.Protocol;
+using KvStore.DynamoDb.Server.Protocol;
+using KvStore.DynamoDb.Tables.Errors;
 using KvStore.Node.Accounts;
-using KvStore.Tables.Errors;
 
-namespace KvStore.DynamoDb.Logins;
+namespace KvStore.DynamoDb.Server.Logins;
 
 /// <summary>
 /// Logs in each request with the access key that has signed it. An SDK always signs, so a request whose key id cannot be one of

@@ -2,10 +2,10 @@ using System.Globalization;
 using System.Runtime.CompilerServices;
 using System.Security.Cryptography;
 using System.Text;
-using KvStore.DynamoDb.Protocol;
+using KvStore.DynamoDb.Server.Protocol;
 using Microsoft.AspNetCore.Http;
 
-namespace KvStore.DynamoDb.Logins;
+namespace KvStore.DynamoDb.Server.Logins;
 
 /// <summary>
 /// The Authorization header of a request, in AWS Signature Version 4. Any region is accepted.

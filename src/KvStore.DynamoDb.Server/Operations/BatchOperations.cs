@@ -1,12 +1,12 @@
 using System.Text.Json;
 using KvStore.Core.Accounts;
-using KvStore.DynamoDb.Protocol;
+using KvStore.DynamoDb.Server.Protocol;
+using KvStore.DynamoDb.Tables.Errors;
+using KvStore.DynamoDb.Tables.Requests;
+using KvStore.DynamoDb.Tables.Values;
 using KvStore.Node.Tables;
-using KvStore.Tables.Errors;
-using KvStore.Tables.Requests;
-using KvStore.Tables.Values;
 
-namespace KvStore.DynamoDb.Operations;
+namespace KvStore.DynamoDb.Server.Operations;
 
 /// <summary>
 /// BatchGetItem and BatchWriteItem, whose parts run concurrently as single requests.

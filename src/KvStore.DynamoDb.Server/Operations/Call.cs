@@ -1,11 +1,11 @@
 using System.Text.Json;
 using KvStore.Core.Accounts;
-using KvStore.DynamoDb.Protocol;
+using KvStore.DynamoDb.Server.Protocol;
+using KvStore.DynamoDb.Tables.PartiQL;
+using KvStore.DynamoDb.Tables.Transactions;
 using KvStore.Node.Accounts;
-using KvStore.Tables.PartiQL;
-using KvStore.Tables.Transactions;
 
-namespace KvStore.DynamoDb.Operations;
+namespace KvStore.DynamoDb.Server.Operations;
 
 /// <summary>An entry in the list of operations.</summary>
 /// <param name="Name">The name in the header X-Amz-Target.</param>

@@ -1,8 +1,8 @@
 using System.Text.Json;
+using KvStore.DynamoDb.Tables.Requests;
 using KvStore.Node.Tables;
-using KvStore.Tables.Requests;
 
-namespace KvStore.DynamoDb.Operations;
+namespace KvStore.DynamoDb.Server.Operations;
 
 /// <summary>The member ItemCollectionMetrics of a batch or a transaction. Immutable.</summary>
 internal sealed class CollectionMetrics((string Table, ItemCollection[] Collections)[] byTable)

@@ -1,13 +1,13 @@
 using KvStore.Core.Accounts;
-using KvStore.DynamoDb.Administration;
-using KvStore.DynamoDb.Protocol;
+using KvStore.DynamoDb.Server.Administration;
+using KvStore.DynamoDb.Server.Protocol;
+using KvStore.DynamoDb.Tables.Definitions;
+using KvStore.DynamoDb.Tables.Errors;
+using KvStore.DynamoDb.Tables.Validation;
 using KvStore.Node;
 using KvStore.Node.Tables;
-using KvStore.Tables.Definitions;
-using KvStore.Tables.Errors;
-using KvStore.Tables.Validation;
 
-namespace KvStore.DynamoDb.Operations;
+namespace KvStore.DynamoDb.Server.Operations;
 
 /// <summary>
 /// Reports the cluster's most recent continuous backup as each table's point-in-time recovery. A request cannot start or end it,

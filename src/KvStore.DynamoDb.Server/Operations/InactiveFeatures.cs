@@ -1,10 +1,10 @@
 using System.Text.Json.Nodes;
 using KvStore.Core.Accounts;
-using KvStore.DynamoDb.Administration;
-using KvStore.DynamoDb.Protocol;
+using KvStore.DynamoDb.Server.Administration;
+using KvStore.DynamoDb.Server.Protocol;
 using KvStore.Node.Tables;
 
-namespace KvStore.DynamoDb.Operations;
+namespace KvStore.DynamoDb.Server.Operations;
 
 /// <summary>
 /// The operations with which tools such as Terraform ask about features that they may not use. Each reports that its feature is

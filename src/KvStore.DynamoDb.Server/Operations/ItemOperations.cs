@@ -1,11 +1,11 @@
 using System.Text.Json;
 using KvStore.Core.Accounts;
-using KvStore.DynamoDb.Protocol;
+using KvStore.DynamoDb.Server.Protocol;
+using KvStore.DynamoDb.Tables.Requests;
+using KvStore.DynamoDb.Tables.Validation;
 using KvStore.Node.Tables;
-using KvStore.Tables.Requests;
-using KvStore.Tables.Validation;
 
-namespace KvStore.DynamoDb.Operations;
+namespace KvStore.DynamoDb.Server.Operations;
 
 /// <summary>The operations on one item, and Query and Scan.</summary>
 internal sealed class ItemOperations(ITableService tables)

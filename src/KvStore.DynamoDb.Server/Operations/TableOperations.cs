@@ -1,13 +1,13 @@
 using System.Text.Json.Nodes;
 using KvStore.Core.Accounts;
-using KvStore.DynamoDb.Administration;
-using KvStore.DynamoDb.Protocol;
+using KvStore.DynamoDb.Server.Administration;
+using KvStore.DynamoDb.Server.Protocol;
+using KvStore.DynamoDb.Tables.Definitions;
+using KvStore.DynamoDb.Tables.Errors;
+using KvStore.DynamoDb.Tables.Validation;
 using KvStore.Node.Tables;
-using KvStore.Tables.Definitions;
-using KvStore.Tables.Errors;
-using KvStore.Tables.Validation;
 
-namespace KvStore.DynamoDb.Operations;
+namespace KvStore.DynamoDb.Server.Operations;
 
 /// <summary>The operations on tables and their time to live.</summary>
 internal sealed class TableOperations(ITableService tables, EchoedProtection protection)

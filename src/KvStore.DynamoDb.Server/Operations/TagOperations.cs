@@ -1,11 +1,11 @@
 using KvStore.Core.Accounts;
-using KvStore.DynamoDb.Administration;
-using KvStore.DynamoDb.Protocol;
+using KvStore.DynamoDb.Server.Administration;
+using KvStore.DynamoDb.Server.Protocol;
+using KvStore.DynamoDb.Tables.Errors;
+using KvStore.DynamoDb.Tables.Validation;
 using KvStore.Node.Tables;
-using KvStore.Tables.Errors;
-using KvStore.Tables.Validation;
 
-namespace KvStore.DynamoDb.Operations;
+namespace KvStore.DynamoDb.Server.Operations;
 
 /// <summary>The operations on a table's tags. The messages are DynamoDB's, including their spelling.</summary>
 internal sealed class TagOperations(ITableService tables)

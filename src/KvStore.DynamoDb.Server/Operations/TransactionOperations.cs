@@ -1,10 +1,10 @@
 using KvStore.Core.Accounts;
-using KvStore.DynamoDb.Protocol;
+using KvStore.DynamoDb.Server.Protocol;
+using KvStore.DynamoDb.Tables.Requests;
+using KvStore.DynamoDb.Tables.Validation;
 using KvStore.Node.Tables;
-using KvStore.Tables.Requests;
-using KvStore.Tables.Validation;
 
-namespace KvStore.DynamoDb.Operations;
+namespace KvStore.DynamoDb.Server.Operations;
 
 /// <summary>TransactWriteItems and TransactGetItems.</summary>
 internal sealed class TransactionOperations(ITableService tables)

@@ -1,9 +1,9 @@
 using KvStore.Core.Accounts;
-using KvStore.DynamoDb.Administration;
-using KvStore.DynamoDb.Protocol;
-using KvStore.Tables.Errors;
+using KvStore.DynamoDb.Server.Administration;
+using KvStore.DynamoDb.Server.Protocol;
+using KvStore.DynamoDb.Tables.Errors;
 
-namespace KvStore.DynamoDb.Operations;
+namespace KvStore.DynamoDb.Server.Operations;
 
 /// <summary>A feature of DynamoDB that is refused by name, because accepting it would be a false promise.</summary>
 /// <param name="Feature">The feature, as the object of a sentence.</param>

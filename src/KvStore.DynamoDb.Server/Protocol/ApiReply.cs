@@ -1,9 +1,9 @@
 using System.Text.Json;
 using System.Text.Json.Nodes;
-using KvStore.Tables.Requests;
-using KvStore.Tables.Values;
+using KvStore.DynamoDb.Tables.Requests;
+using KvStore.DynamoDb.Tables.Values;
 
-namespace KvStore.DynamoDb.Protocol;
+namespace KvStore.DynamoDb.Server.Protocol;
 
 /// <summary>The result of an operation.</summary>
 /// <param name="WriteMembers">Writes the members of the reply's JSON object.</param>

@@ -1,4 +1,4 @@
-namespace KvStore.DynamoDb.Protocol;
+namespace KvStore.DynamoDb.Server.Protocol;
 
 /// <summary>The ARNs in replies. All regions and accounts see the same tables, so the ARNs have fixed ones.</summary>
 internal static class Arns

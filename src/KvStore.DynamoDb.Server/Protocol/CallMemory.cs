@@ -1,9 +1,9 @@
+using KvStore.DynamoDb.Tables;
+using KvStore.DynamoDb.Tables.Errors;
 using KvStore.Node.Memory;
 using KvStore.Node.Overload;
-using KvStore.Tables;
-using KvStore.Tables.Errors;
 
-namespace KvStore.DynamoDb.Protocol;
+namespace KvStore.DynamoDb.Server.Protocol;
 
 /// <summary>
 /// Charges one request's parsed form, items and reply to the node's memory. Its methods throw the request's error if memory is

@@ -1,9 +1,9 @@
 using System.Text.Json;
-using KvStore.Tables.Errors;
-using KvStore.Tables.Values;
+using KvStore.DynamoDb.Tables.Errors;
+using KvStore.DynamoDb.Tables.Values;
 using Microsoft.AspNetCore.Http;
 
-namespace KvStore.DynamoDb.Protocol;
+namespace KvStore.DynamoDb.Server.Protocol;
 
 /// <summary>An error as it is sent to a client.</summary>
 /// <param name="Type">The value of <c>__type</c>: a namespace, '#', and the name by which SDKs choose an exception.</param>

@@ -1,11 +1,11 @@
 using System.Buffers.Binary;
 using System.IO.Compression;
 using System.IO.Hashing;
+using KvStore.DynamoDb.Tables.Errors;
 using KvStore.Node.Memory;
-using KvStore.Tables.Errors;
 using Microsoft.AspNetCore.Http;
 
-namespace KvStore.DynamoDb.Protocol;
+namespace KvStore.DynamoDb.Server.Protocol;
 
 /// <summary>The content coding of requests and replies. A signature and a reply's checksum cover the compressed bytes.</summary>
 internal static class Gzip

@@ -1,7 +1,7 @@
-using KvStore.Tables.Errors;
+using KvStore.DynamoDb.Tables.Errors;
 using Microsoft.AspNetCore.Http;
 
-namespace KvStore.DynamoDb.Protocol;
+namespace KvStore.DynamoDb.Server.Protocol;
 
 /// <summary>The errors of the protocol and of access control.</summary>
 internal static class ProtocolErrors

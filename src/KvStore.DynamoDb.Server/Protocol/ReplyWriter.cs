@@ -1,10 +1,10 @@
 using System.Globalization;
 using System.IO.Hashing;
 using System.Text.Json;
-using KvStore.Tables.Values;
+using KvStore.DynamoDb.Tables.Values;
 using Microsoft.AspNetCore.Http;
 
-namespace KvStore.DynamoDb.Protocol;
+namespace KvStore.DynamoDb.Server.Protocol;
 
 /// <summary>Encodes replies. A body is complete before it is sent, because its checksum is a header.</summary>
 internal static class ReplyWriter

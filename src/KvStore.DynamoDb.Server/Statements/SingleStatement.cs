@@ -1,14 +1,14 @@
 using System.Text.Json;
 using KvStore.Core.Accounts;
-using KvStore.DynamoDb.Operations;
-using KvStore.DynamoDb.Protocol;
+using KvStore.DynamoDb.Server.Operations;
+using KvStore.DynamoDb.Server.Protocol;
+using KvStore.DynamoDb.Tables.Definitions;
+using KvStore.DynamoDb.Tables.PartiQL;
+using KvStore.DynamoDb.Tables.Requests;
+using KvStore.DynamoDb.Tables.Values;
 using KvStore.Node.Tables;
-using KvStore.Tables.Definitions;
-using KvStore.Tables.PartiQL;
-using KvStore.Tables.Requests;
-using KvStore.Tables.Values;
 
-namespace KvStore.DynamoDb.Statements;
+namespace KvStore.DynamoDb.Server.Statements;
 
 /// <summary>ExecuteStatement. Thread-safe.</summary>
 internal sealed class SingleStatement(ITableService tables)

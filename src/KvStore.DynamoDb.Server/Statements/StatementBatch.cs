@@ -1,15 +1,15 @@
 using System.Text.Json;
 using KvStore.Core.Accounts;
-using KvStore.DynamoDb.Operations;
-using KvStore.DynamoDb.Protocol;
+using KvStore.DynamoDb.Server.Operations;
+using KvStore.DynamoDb.Server.Protocol;
+using KvStore.DynamoDb.Tables.Definitions;
+using KvStore.DynamoDb.Tables.Errors;
+using KvStore.DynamoDb.Tables.PartiQL;
+using KvStore.DynamoDb.Tables.Requests;
+using KvStore.DynamoDb.Tables.Values;
 using KvStore.Node.Tables;
-using KvStore.Tables.Definitions;
-using KvStore.Tables.Errors;
-using KvStore.Tables.PartiQL;
-using KvStore.Tables.Requests;
-using KvStore.Tables.Values;
 
-namespace KvStore.DynamoDb.Statements;
+namespace KvStore.DynamoDb.Server.Statements;
 
 /// <summary>
 /// BatchExecuteStatement, whose statements run concurrently. Thread-safe.

@@ -1,11 +1,11 @@
-using KvStore.DynamoDb.Operations;
+using KvStore.DynamoDb.Server.Operations;
+using KvStore.DynamoDb.Tables.Definitions;
+using KvStore.DynamoDb.Tables.Errors;
+using KvStore.DynamoDb.Tables.PartiQL;
+using KvStore.DynamoDb.Tables.Requests;
 using KvStore.Node.Tables;
-using KvStore.Tables.Definitions;
-using KvStore.Tables.Errors;
-using KvStore.Tables.PartiQL;
-using KvStore.Tables.Requests;
 
-namespace KvStore.DynamoDb.Statements;
+namespace KvStore.DynamoDb.Server.Statements;
 
 /// <summary>
 /// Plans authorized statements with the cached definitions of their tables, and runs the plans. Thread-safe.

@@ -1,12 +1,12 @@
 using KvStore.Core.Accounts;
-using KvStore.DynamoDb.Operations;
-using KvStore.DynamoDb.Protocol;
+using KvStore.DynamoDb.Server.Operations;
+using KvStore.DynamoDb.Server.Protocol;
+using KvStore.DynamoDb.Tables.Errors;
+using KvStore.DynamoDb.Tables.PartiQL;
+using KvStore.DynamoDb.Tables.Requests;
 using KvStore.Node.Tables;
-using KvStore.Tables.Errors;
-using KvStore.Tables.PartiQL;
-using KvStore.Tables.Requests;
 
-namespace KvStore.DynamoDb.Statements;
+namespace KvStore.DynamoDb.Server.Statements;
 
 /// <summary>ExecuteTransaction, which runs as a TransactGetItems or a TransactWriteItems. Thread-safe.</summary>
 internal sealed class StatementTransaction(ITableService tables)

@@ -1,14 +1,14 @@
 using System.Text.Json;
 using KvStore.Core.Accounts;
-using KvStore.DynamoDb.Operations;
-using KvStore.DynamoDb.Protocol;
+using KvStore.DynamoDb.Server.Operations;
+using KvStore.DynamoDb.Server.Protocol;
+using KvStore.DynamoDb.Tables;
+using KvStore.DynamoDb.Tables.Errors;
+using KvStore.DynamoDb.Tables.Streams;
+using KvStore.DynamoDb.Tables.Validation;
 using KvStore.Node.Tables;
-using KvStore.Tables;
-using KvStore.Tables.Errors;
-using KvStore.Tables.Streams;
-using KvStore.Tables.Validation;
 
-namespace KvStore.DynamoDb.Streams;
+namespace KvStore.DynamoDb.Server.Streams;
 
 /// <summary>The operations that read a shard.</summary>
 internal sealed class RecordOperations(ITableService tables, TimeProvider time)

@@ -1,8 +1,8 @@
 using System.Globalization;
-using KvStore.Tables.Errors;
-using KvStore.Tables.Streams;
+using KvStore.DynamoDb.Tables.Errors;
+using KvStore.DynamoDb.Tables.Streams;
 
-namespace KvStore.DynamoDb.Streams;
+namespace KvStore.DynamoDb.Server.Streams;
 
 /// <summary>A position in a shard. Only the client holds it, so it works at every node. It grants no right.</summary>
 /// <param name="Shard">The shard.</param>

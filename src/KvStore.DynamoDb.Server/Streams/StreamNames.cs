@@ -1,11 +1,11 @@
 using System.Globalization;
 using System.Text.RegularExpressions;
-using KvStore.DynamoDb.Protocol;
-using KvStore.Tables.Definitions;
-using KvStore.Tables.Errors;
-using KvStore.Tables.Streams;
+using KvStore.DynamoDb.Server.Protocol;
+using KvStore.DynamoDb.Tables.Definitions;
+using KvStore.DynamoDb.Tables.Errors;
+using KvStore.DynamoDb.Tables.Streams;
 
-namespace KvStore.DynamoDb.Streams;
+namespace KvStore.DynamoDb.Server.Streams;
 
 /// <summary>The texts by which clients know streams, shards, records and view types.</summary>
 internal static partial class StreamNames

@@ -1,16 +1,16 @@
 using System.Text.Json.Nodes;
 using KvStore.Core.Accounts;
-using KvStore.DynamoDb.Administration;
-using KvStore.DynamoDb.Operations;
-using KvStore.DynamoDb.Protocol;
+using KvStore.DynamoDb.Server.Administration;
+using KvStore.DynamoDb.Server.Operations;
+using KvStore.DynamoDb.Server.Protocol;
+using KvStore.DynamoDb.Tables.Definitions;
+using KvStore.DynamoDb.Tables.Errors;
+using KvStore.DynamoDb.Tables.Streams;
+using KvStore.DynamoDb.Tables.Validation;
 using KvStore.Node.Tables;
-using KvStore.Tables.Definitions;
-using KvStore.Tables.Errors;
-using KvStore.Tables.Streams;
-using KvStore.Tables.Validation;
-using static KvStore.DynamoDb.Protocol.ReplyJson;
+using static KvStore.DynamoDb.Server.Protocol.ReplyJson;
 
-namespace KvStore.DynamoDb.Streams;
+namespace KvStore.DynamoDb.Server.Streams;
 
 /// <summary>The operations that list and describe streams. A stream needs the right to read its table.</summary>
 internal sealed class StreamOperations(ITableService tables)

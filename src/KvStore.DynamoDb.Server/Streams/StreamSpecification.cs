@@ -1,9 +1,9 @@
 using System.Text.Json;
-using KvStore.Tables.Definitions;
-using KvStore.Tables.Errors;
-using KvStore.Tables.Validation;
+using KvStore.DynamoDb.Tables.Definitions;
+using KvStore.DynamoDb.Tables.Errors;
+using KvStore.DynamoDb.Tables.Validation;
 
-namespace KvStore.DynamoDb.Streams;
+namespace KvStore.DynamoDb.Server.Streams;
 
 /// <summary>The parameter of CreateTable and UpdateTable that enables or disables a stream.</summary>
 internal static class StreamSpecification

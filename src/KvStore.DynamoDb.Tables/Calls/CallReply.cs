@@ -1,6 +1,6 @@
 using KvStore.Core.Binary;
 
-namespace KvStore.Tables.Calls;
+namespace KvStore.DynamoDb.Tables.Calls;
 
 /// <summary>The reply to a <see cref="TableCall"/>.</summary>
 internal readonly record struct CallReply(ReadOnlyMemory<byte> Bytes)

@@ -1,10 +1,10 @@
 using KvStore.Core.Binary;
 using KvStore.Core.Identity;
 using KvStore.Core.PartitionLogs;
-using KvStore.Tables.Partitions;
-using KvStore.Tables.Transactions;
+using KvStore.DynamoDb.Tables.Partitions;
+using KvStore.DynamoDb.Tables.Transactions;
 
-namespace KvStore.Tables.Calls;
+namespace KvStore.DynamoDb.Tables.Calls;
 
 /// <summary>
 /// The second phase of a transaction, in the fragment of its first action. To commit, it applies its own actions and puts the

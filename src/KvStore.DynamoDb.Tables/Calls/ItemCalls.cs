@@ -1,11 +1,11 @@
 using KvStore.Core.Binary;
 using KvStore.Core.PartitionLogs;
-using KvStore.Tables.Definitions;
-using KvStore.Tables.Partitions;
-using KvStore.Tables.Requests;
-using KvStore.Tables.Transactions;
+using KvStore.DynamoDb.Tables.Definitions;
+using KvStore.DynamoDb.Tables.Partitions;
+using KvStore.DynamoDb.Tables.Requests;
+using KvStore.DynamoDb.Tables.Transactions;
 
-namespace KvStore.Tables.Calls;
+namespace KvStore.DynamoDb.Tables.Calls;
 
 /// <summary>Reads the item at a position. The reply is its stored form, which is empty if there is no such item.</summary>
 internal sealed record ReadItem(ulong Table, byte[] Position, bool IsConsistent) : TableCall

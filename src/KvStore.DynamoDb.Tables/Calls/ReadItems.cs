@@ -1,10 +1,10 @@
 using KvStore.Core.Binary;
 using KvStore.Core.PartitionLogs;
-using KvStore.Tables.Partitions;
-using KvStore.Tables.Transactions;
-using KvStore.Tables.Values;
+using KvStore.DynamoDb.Tables.Partitions;
+using KvStore.DynamoDb.Tables.Transactions;
+using KvStore.DynamoDb.Tables.Values;
 
-namespace KvStore.Tables.Calls;
+namespace KvStore.DynamoDb.Tables.Calls;
 
 /// <summary>
 /// One fragment's part of a transactional read. The first visit returns the items and the fragment's count of changes. The second

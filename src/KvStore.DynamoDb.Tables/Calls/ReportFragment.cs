@@ -1,10 +1,10 @@
 using KvStore.Core.Binary;
 using KvStore.Core.Identity;
-using KvStore.Tables.Catalogue;
-using KvStore.Tables.Definitions;
-using KvStore.Tables.Partitions;
+using KvStore.DynamoDb.Tables.Catalogue;
+using KvStore.DynamoDb.Tables.Definitions;
+using KvStore.DynamoDb.Tables.Partitions;
 
-namespace KvStore.Tables.Calls;
+namespace KvStore.DynamoDb.Tables.Calls;
 
 /// <summary>To the catalogue, after a rewind: a schema that a partition has, or null once it has reported all.</summary>
 internal sealed record ReportFragment(PartitionId Partition, TableDefinition? Schema) : TableChange

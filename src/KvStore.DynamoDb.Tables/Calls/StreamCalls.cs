@@ -1,12 +1,12 @@
 using KvStore.Core.Binary;
 using KvStore.Core.PartitionLogs;
 using KvStore.Core.Rows;
-using KvStore.Tables.Catalogue;
-using KvStore.Tables.Definitions;
-using KvStore.Tables.Partitions;
-using KvStore.Tables.Streams;
+using KvStore.DynamoDb.Tables.Catalogue;
+using KvStore.DynamoDb.Tables.Definitions;
+using KvStore.DynamoDb.Tables.Partitions;
+using KvStore.DynamoDb.Tables.Streams;
 
-namespace KvStore.Tables.Calls;
+namespace KvStore.DynamoDb.Tables.Calls;
 
 /// <summary>Reads a stream's entry in the <see cref="StreamCatalogue"/>.</summary>
 internal sealed record FindStream(TableStreamId Stream) : TableCall

@@ -1,8 +1,8 @@
 using KvStore.Core.Binary;
-using KvStore.Tables.Partitions;
-using KvStore.Tables.Streams;
+using KvStore.DynamoDb.Tables.Partitions;
+using KvStore.DynamoDb.Tables.Streams;
 
-namespace KvStore.Tables.Calls;
+namespace KvStore.DynamoDb.Tables.Calls;
 
 /// <summary>From the partition of an item: an encoded <see cref="StreamRecord"/>.</summary>
 internal sealed record AppendRecord(ShardId Shard, ReadOnlyMemory<byte> Record) : TableChange

@@ -2,13 +2,13 @@ using System.Diagnostics;
 using KvStore.Core.Binary;
 using KvStore.Core.Calls;
 using KvStore.Core.PartitionLogs;
-using KvStore.Tables.Definitions;
-using KvStore.Tables.Partitions;
-using KvStore.Tables.Requests;
-using KvStore.Tables.Streams;
-using KvStore.Tables.Transactions;
+using KvStore.DynamoDb.Tables.Definitions;
+using KvStore.DynamoDb.Tables.Partitions;
+using KvStore.DynamoDb.Tables.Requests;
+using KvStore.DynamoDb.Tables.Streams;
+using KvStore.DynamoDb.Tables.Transactions;
 
-namespace KvStore.Tables.Calls;
+namespace KvStore.DynamoDb.Tables.Calls;
 
 /// <summary>
 /// A request on tables to the leader of one partition. Its reply is a <see cref="CallOutcome"/>, followed by its own fields.

@@ -4,13 +4,13 @@ using KvStore.Core.Buckets;
 using KvStore.Core.Identity;
 using KvStore.Core.PartitionLogs;
 using KvStore.Core.Placement;
-using KvStore.Tables.Catalogue;
-using KvStore.Tables.Definitions;
-using KvStore.Tables.Partitions;
-using KvStore.Tables.Streams;
-using KvStore.Tables.Transactions;
+using KvStore.DynamoDb.Tables.Catalogue;
+using KvStore.DynamoDb.Tables.Definitions;
+using KvStore.DynamoDb.Tables.Partitions;
+using KvStore.DynamoDb.Tables.Streams;
+using KvStore.DynamoDb.Tables.Transactions;
 
-namespace KvStore.Tables.Calls;
+namespace KvStore.DynamoDb.Tables.Calls;
 
 /// <summary>An outbox entry of the tables. Each is applied once, and in order.</summary>
 internal abstract record TableChange : DeferredChange

@@ -3,13 +3,13 @@ using KvStore.Core.Buckets;
 using KvStore.Core.Counting;
 using KvStore.Core.PartitionLogs;
 using KvStore.Core.Rows;
-using KvStore.Tables.Catalogue;
-using KvStore.Tables.Definitions;
-using KvStore.Tables.Partitions;
-using KvStore.Tables.Streams;
-using KvStore.Tables.Transactions;
+using KvStore.DynamoDb.Tables.Catalogue;
+using KvStore.DynamoDb.Tables.Definitions;
+using KvStore.DynamoDb.Tables.Partitions;
+using KvStore.DynamoDb.Tables.Streams;
+using KvStore.DynamoDb.Tables.Transactions;
 
-namespace KvStore.Tables.Calls;
+namespace KvStore.DynamoDb.Tables.Calls;
 
 /// <summary>Adds tables to the partition logs. docs/internals/tables.md describes how they work.</summary>
 internal sealed class TableLog : ILogExtension

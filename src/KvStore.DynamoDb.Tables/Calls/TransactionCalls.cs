@@ -1,10 +1,10 @@
 using KvStore.Core.Binary;
 using KvStore.Core.Identity;
 using KvStore.Core.PartitionLogs;
-using KvStore.Tables.Partitions;
-using KvStore.Tables.Transactions;
+using KvStore.DynamoDb.Tables.Partitions;
+using KvStore.DynamoDb.Tables.Transactions;
 
-namespace KvStore.Tables.Calls;
+namespace KvStore.DynamoDb.Tables.Calls;
 
 /// <summary>
 /// The first phase of a transaction in a fragment that does not decide it. The items are locked only if no action fails. The

@@ -1,9 +1,9 @@
 using KvStore.Core.Binary;
 using KvStore.Core.Identity;
-using KvStore.Tables.Partitions;
-using KvStore.Tables.Transactions;
+using KvStore.DynamoDb.Tables.Partitions;
+using KvStore.DynamoDb.Tables.Transactions;
 
-namespace KvStore.Tables.Calls;
+namespace KvStore.DynamoDb.Tables.Calls;
 
 /// <summary>From the decider: applies one action. With its indexes, a whole transaction might not fit into a batch.</summary>
 internal sealed record CommitIntent(ulong Table, TransactionId Transaction, int Action) : TableChange

@@ -1,9 +1,9 @@
 using System.Collections.Immutable;
 using KvStore.Core.Binary;
 using KvStore.Core.Identity;
-using KvStore.Tables.Definitions;
+using KvStore.DynamoDb.Tables.Definitions;
 
-namespace KvStore.Tables.Catalogue;
+namespace KvStore.DynamoDb.Tables.Catalogue;
 
 /// <summary>A table in the catalogue. Immutable.</summary>
 /// <param name="Table">The definition.</param>

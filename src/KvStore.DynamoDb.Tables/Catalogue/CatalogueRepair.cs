@@ -1,11 +1,11 @@
 using KvStore.Core.Binary;
 using KvStore.Core.Identity;
 using KvStore.Core.Rows;
-using KvStore.Tables.Calls;
-using KvStore.Tables.Definitions;
-using KvStore.Tables.Partitions;
+using KvStore.DynamoDb.Tables.Calls;
+using KvStore.DynamoDb.Tables.Definitions;
+using KvStore.DynamoDb.Tables.Partitions;
 
-namespace KvStore.Tables.Catalogue;
+namespace KvStore.DynamoDb.Tables.Catalogue;
 
 /// <summary>
 /// Makes the catalogue and the fragments agree after a rewind, in which either may have lost changes. The catalogue first learns

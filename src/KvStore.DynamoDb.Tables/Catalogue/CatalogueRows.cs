@@ -1,11 +1,11 @@
 using KvStore.Core.Binary;
 using KvStore.Core.Identity;
 using KvStore.Core.Rows;
-using KvStore.Tables.Calls;
-using KvStore.Tables.Definitions;
-using KvStore.Tables.Partitions;
+using KvStore.DynamoDb.Tables.Calls;
+using KvStore.DynamoDb.Tables.Definitions;
+using KvStore.DynamoDb.Tables.Partitions;
 
-namespace KvStore.Tables.Catalogue;
+namespace KvStore.DynamoDb.Tables.Catalogue;
 
 /// <summary>
 /// The catalogue of tables, as one batch of its partition sees it. It reaches the enrolled partitions through the outbox, so each

@@ -1,6 +1,6 @@
-using KvStore.Tables.Definitions;
+using KvStore.DynamoDb.Tables.Definitions;
 
-namespace KvStore.Tables.Catalogue;
+namespace KvStore.DynamoDb.Tables.Catalogue;
 
 /// <summary>
 /// The life cycle of a definition. It assigns the ids, versions and statuses, whatever a request says of them, except that

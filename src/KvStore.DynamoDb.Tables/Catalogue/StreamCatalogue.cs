@@ -1,11 +1,11 @@
 using KvStore.Core.Binary;
 using KvStore.Core.Rows;
-using KvStore.Tables.Calls;
-using KvStore.Tables.Definitions;
-using KvStore.Tables.Partitions;
-using KvStore.Tables.Streams;
+using KvStore.DynamoDb.Tables.Calls;
+using KvStore.DynamoDb.Tables.Definitions;
+using KvStore.DynamoDb.Tables.Partitions;
+using KvStore.DynamoDb.Tables.Streams;
 
-namespace KvStore.Tables.Catalogue;
+namespace KvStore.DynamoDb.Tables.Catalogue;
 
 /// <summary>
 /// The streams in the catalogue. A stream stays readable for a day after it has ended, and may outlive its table, so it has an

@@ -1,7 +1,7 @@
 using KvStore.Core.Binary;
-using KvStore.Tables.Values;
+using KvStore.DynamoDb.Tables.Values;
 
-namespace KvStore.Tables.Definitions;
+namespace KvStore.DynamoDb.Tables.Definitions;
 
 /// <summary>
 /// The stored and sent form of a <see cref="TableDefinition"/>, which docs/internals/formats/tables.md specifies.

@@ -1,7 +1,7 @@
 using System.Text;
-using KvStore.Tables.Values;
+using KvStore.DynamoDb.Tables.Values;
 
-namespace KvStore.Tables.Definitions;
+namespace KvStore.DynamoDb.Tables.Definitions;
 
 /// <summary>A local or global secondary index. Its id is unique in its table, is never reused, and is not 0.</summary>
 internal sealed record IndexDefinition(uint Id, string Name, bool IsGlobal, KeySchema Key, ProjectionType Projection)

@@ -1,7 +1,7 @@
 using System.Text;
-using KvStore.Tables.Values;
+using KvStore.DynamoDb.Tables.Values;
 
-namespace KvStore.Tables.Definitions;
+namespace KvStore.DynamoDb.Tables.Definitions;
 
 /// <summary>The key attributes of a table or an index. Only a global index has keys of several attributes.</summary>
 /// <param name="Partition">The first attribute of the partition key.</param>

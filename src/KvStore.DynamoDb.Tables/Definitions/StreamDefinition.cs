@@ -1,6 +1,6 @@
 using KvStore.Core.Binary;
 
-namespace KvStore.Tables.Definitions;
+namespace KvStore.DynamoDb.Tables.Definitions;
 
 /// <summary>A table's latest stream.</summary>
 /// <param name="CreatedAt">In milliseconds since 1970 (UTC). No other stream has the same; 0 requests a new one.</param>

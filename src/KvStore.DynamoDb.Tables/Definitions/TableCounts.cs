@@ -1,7 +1,7 @@
 using KvStore.Core.Binary;
-using KvStore.Tables.Values;
+using KvStore.DynamoDb.Tables.Values;
 
-namespace KvStore.Tables.Definitions;
+namespace KvStore.DynamoDb.Tables.Definitions;
 
 /// <summary>The number and size of a table's items, and of the entries that they have in each index. Not thread-safe.</summary>
 internal sealed class TableCounts

@@ -1,4 +1,4 @@
-namespace KvStore.Tables.Definitions;
+namespace KvStore.DynamoDb.Tables.Definitions;
 
 /// <summary>One version of a table's definition. Its id is never reused. Immutable.</summary>
 internal sealed record TableDefinition(ulong Id, string Name, KeySchema Key)

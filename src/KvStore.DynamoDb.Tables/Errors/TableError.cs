@@ -1,8 +1,8 @@
 using System.Text;
 using KvStore.Core.Binary;
-using KvStore.Tables.Values;
+using KvStore.DynamoDb.Tables.Values;
 
-namespace KvStore.Tables.Errors;
+namespace KvStore.DynamoDb.Tables.Errors;
 
 /// <summary>An error as DynamoDB reports it. Clients compare the messages, so they keep DynamoDB's wording.</summary>
 internal sealed record TableError(ErrorType Type, string Message)

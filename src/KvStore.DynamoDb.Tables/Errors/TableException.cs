@@ -1,4 +1,4 @@
-namespace KvStore.Tables.Errors;
+namespace KvStore.DynamoDb.Tables.Errors;
 
 /// <summary>Fails a request with <see cref="Error"/>. Nothing has changed, unless that is an internal server error.</summary>
 internal sealed class TableException(TableError error) : Exception(error.Message)

@@ -1,7 +1,7 @@
-using KvStore.Tables.Errors;
-using KvStore.Tables.Values;
+using KvStore.DynamoDb.Tables.Errors;
+using KvStore.DynamoDb.Tables.Values;
 
-namespace KvStore.Tables.Expressions;
+namespace KvStore.DynamoDb.Tables.Expressions;
 
 /// <summary>
 /// A condition or a filter. A comparison with a missing value or another type is false, except for "not equal".

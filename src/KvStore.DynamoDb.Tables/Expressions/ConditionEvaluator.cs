@@ -1,8 +1,8 @@
 using System.Text;
-using KvStore.Tables.Errors;
-using KvStore.Tables.Values;
+using KvStore.DynamoDb.Tables.Errors;
+using KvStore.DynamoDb.Tables.Values;
 
-namespace KvStore.Tables.Expressions;
+namespace KvStore.DynamoDb.Tables.Expressions;
 
 /// <summary>Evaluates a condition on one item, and counts the steps. Not thread-safe.</summary>
 internal struct ConditionEvaluator(Item item)

@@ -1,7 +1,7 @@
-using KvStore.Tables.Errors;
-using KvStore.Tables.Values;
+using KvStore.DynamoDb.Tables.Errors;
+using KvStore.DynamoDb.Tables.Values;
 
-namespace KvStore.Tables.Expressions;
+namespace KvStore.DynamoDb.Tables.Expressions;
 
 /// <summary>
 /// Parses a condition, a filter or a key condition. Parentheses may hold a condition or an operand, so both are parsed by the

@@ -1,7 +1,7 @@
 using System.Text;
-using KvStore.Tables.Values;
+using KvStore.DynamoDb.Tables.Values;
 
-namespace KvStore.Tables.Expressions;
+namespace KvStore.DynamoDb.Tables.Expressions;
 
 /// <summary>The location of a value in an item, such as <c>a.b[2]</c>. The first element is a name. Immutable.</summary>
 internal sealed class DocumentPath(PathElement[] elements)

@@ -1,6 +1,6 @@
-using KvStore.Tables.Values;
+using KvStore.DynamoDb.Tables.Values;
 
-namespace KvStore.Tables.Expressions;
+namespace KvStore.DynamoDb.Tables.Expressions;
 
 /// <summary>A node of a parsed expression, whose placeholders have been replaced. Immutable.</summary>
 internal sealed class Expression

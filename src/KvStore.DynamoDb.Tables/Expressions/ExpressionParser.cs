@@ -1,8 +1,8 @@
 using System.Globalization;
 using System.Text;
-using KvStore.Tables.Values;
+using KvStore.DynamoDb.Tables.Values;
 
-namespace KvStore.Tables.Expressions;
+namespace KvStore.DynamoDb.Tables.Expressions;
 
 /// <summary>
 /// What the three grammars share: paths, placeholders, calls and the choice of an error. A syntax error is thrown at once. Other

@@ -1,7 +1,7 @@
 using KvStore.Core.Binary;
-using KvStore.Tables.Values;
+using KvStore.DynamoDb.Tables.Values;
 
-namespace KvStore.Tables.Expressions;
+namespace KvStore.DynamoDb.Tables.Expressions;
 
 /// <summary>Decodes the output of one <see cref="ExpressionWriter"/>. Malformed input makes the field reader invalid.</summary>
 internal sealed class ExpressionReader

@@ -1,6 +1,6 @@
 using KvStore.Core.Binary;
 
-namespace KvStore.Tables.Expressions;
+namespace KvStore.DynamoDb.Tables.Expressions;
 
 /// <summary>
 /// Encodes expressions for an <see cref="ExpressionReader"/>. A placeholder's name or value is written once, and later uses refer

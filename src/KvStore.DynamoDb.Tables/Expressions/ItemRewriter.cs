@@ -1,6 +1,6 @@
-using KvStore.Tables.Values;
+using KvStore.DynamoDb.Tables.Values;
 
-namespace KvStore.Tables.Expressions;
+namespace KvStore.DynamoDb.Tables.Expressions;
 
 /// <summary>Finds and replaces the values at paths that do not overlap, each in one pass over the item.</summary>
 internal sealed class ItemRewriter

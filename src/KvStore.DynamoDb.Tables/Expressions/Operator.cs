@@ -1,4 +1,4 @@
-namespace KvStore.Tables.Expressions;
+namespace KvStore.DynamoDb.Tables.Expressions;
 
 /// <summary>The values are part of the wire format.</summary>
 internal enum Operator : byte

@@ -1,4 +1,4 @@
-namespace KvStore.Tables.Expressions;
+namespace KvStore.DynamoDb.Tables.Expressions;
 
 /// <summary>Two paths of which one contains the other, or else which use one value as both a map and a list.</summary>
 internal sealed record PathClash(bool IsOverlap, DocumentPath Earlier, DocumentPath Later)

@@ -1,4 +1,4 @@
-namespace KvStore.Tables.Expressions;
+namespace KvStore.DynamoDb.Tables.Expressions;
 
 /// <summary>Paths merged by their common prefixes, so that one pass over an item visits them all. Immutable once built.</summary>
 internal sealed class PathTree

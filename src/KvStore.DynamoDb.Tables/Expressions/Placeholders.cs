@@ -1,9 +1,9 @@
 using System.Text.Json;
-using KvStore.Tables.Errors;
-using KvStore.Tables.Validation;
-using KvStore.Tables.Values;
+using KvStore.DynamoDb.Tables.Errors;
+using KvStore.DynamoDb.Tables.Validation;
+using KvStore.DynamoDb.Tables.Values;
 
-namespace KvStore.Tables.Expressions;
+namespace KvStore.DynamoDb.Tables.Expressions;
 
 /// <summary>The expression attribute names and values of one request, and which of them it has used. Not thread-safe.</summary>
 internal sealed class Placeholders

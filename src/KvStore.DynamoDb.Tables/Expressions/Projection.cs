@@ -1,6 +1,6 @@
-using KvStore.Tables.Values;
+using KvStore.DynamoDb.Tables.Values;
 
-namespace KvStore.Tables.Expressions;
+namespace KvStore.DynamoDb.Tables.Expressions;
 
 /// <summary>Selects parts of an item. Selected elements of a list keep their order and close up. Immutable.</summary>
 internal sealed class Projection(IReadOnlyList<DocumentPath> paths)

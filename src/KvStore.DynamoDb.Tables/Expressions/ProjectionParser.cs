@@ -1,6 +1,6 @@
-using KvStore.Tables.Errors;
+using KvStore.DynamoDb.Tables.Errors;
 
-namespace KvStore.Tables.Expressions;
+namespace KvStore.DynamoDb.Tables.Expressions;
 
 /// <summary>Parses a ProjectionExpression: paths, separated by commas.</summary>
 internal sealed class ProjectionParser(string text, Placeholders placeholders)

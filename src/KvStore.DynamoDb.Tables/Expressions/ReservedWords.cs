@@ -1,4 +1,4 @@
-namespace KvStore.Tables.Expressions;
+namespace KvStore.DynamoDb.Tables.Expressions;
 
 /// <summary>The words that an expression cannot use as attribute names, from DynamoDB's Developer Guide.</summary>
 internal static class ReservedWords

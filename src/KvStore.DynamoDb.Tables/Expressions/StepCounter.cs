@@ -1,6 +1,6 @@
-using KvStore.Tables.Errors;
+using KvStore.DynamoDb.Tables.Errors;
 
-namespace KvStore.Tables.Expressions;
+namespace KvStore.DynamoDb.Tables.Expressions;
 
 /// <summary>
 /// Limits the work of an expression on one item, because a short expression can visit a large value thousands of times. A step

@@ -1,7 +1,7 @@
 using System.Text;
-using KvStore.Tables.Errors;
+using KvStore.DynamoDb.Tables.Errors;
 
-namespace KvStore.Tables.Expressions;
+namespace KvStore.DynamoDb.Tables.Expressions;
 
 /// <summary>The tokens of one expression, and the parser's position in them. Not thread-safe.</summary>
 internal sealed class Tokens

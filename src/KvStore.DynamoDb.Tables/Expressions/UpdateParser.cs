@@ -1,7 +1,7 @@
-using KvStore.Tables.Errors;
-using KvStore.Tables.Values;
+using KvStore.DynamoDb.Tables.Errors;
+using KvStore.DynamoDb.Tables.Values;
 
-namespace KvStore.Tables.Expressions;
+namespace KvStore.DynamoDb.Tables.Expressions;
 
 /// <summary>Parses an UpdateExpression: the sections SET, REMOVE, ADD and DELETE, each at most once and in any order.</summary>
 internal sealed class UpdateParser(string text, Placeholders placeholders)

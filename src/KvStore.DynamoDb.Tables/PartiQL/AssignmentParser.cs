@@ -1,7 +1,7 @@
-using KvStore.Tables.Errors;
-using KvStore.Tables.Expressions;
+using KvStore.DynamoDb.Tables.Errors;
+using KvStore.DynamoDb.Tables.Expressions;
 
-namespace KvStore.Tables.PartiQL;
+namespace KvStore.DynamoDb.Tables.PartiQL;
 
 /// <summary>Parses the SET and REMOVE clauses of one UPDATE. Not thread-safe.</summary>
 internal sealed class AssignmentParser(Lexer lexer, TermParser terms)

@@ -1,10 +1,10 @@
 using System.Text.Json;
-using KvStore.Tables.Errors;
-using KvStore.Tables.Requests;
-using KvStore.Tables.Validation;
-using KvStore.Tables.Values;
+using KvStore.DynamoDb.Tables.Errors;
+using KvStore.DynamoDb.Tables.Requests;
+using KvStore.DynamoDb.Tables.Validation;
+using KvStore.DynamoDb.Tables.Values;
 
-namespace KvStore.Tables.PartiQL;
+namespace KvStore.DynamoDb.Tables.PartiQL;
 
 /// <summary>ExecuteStatement.</summary>
 /// <param name="Source">The statement as it was sent.</param>

@@ -1,9 +1,9 @@
 using System.Text.Json;
-using KvStore.Tables.Errors;
-using KvStore.Tables.Requests;
-using KvStore.Tables.Validation;
+using KvStore.DynamoDb.Tables.Errors;
+using KvStore.DynamoDb.Tables.Requests;
+using KvStore.DynamoDb.Tables.Validation;
 
-namespace KvStore.Tables.PartiQL;
+namespace KvStore.DynamoDb.Tables.PartiQL;
 
 /// <summary>ExecuteTransaction.</summary>
 /// <param name="Statements">Only reads, or only writes.</param>

@@ -1,7 +1,7 @@
-using KvStore.Tables.Errors;
-using KvStore.Tables.Values;
+using KvStore.DynamoDb.Tables.Errors;
+using KvStore.DynamoDb.Tables.Values;
 
-namespace KvStore.Tables.PartiQL;
+namespace KvStore.DynamoDb.Tables.PartiQL;
 
 /// <summary>Encodes the literals of a statement, and throws a <see cref="TableException"/> for an invalid one.</summary>
 internal static class Literals

@@ -1,4 +1,4 @@
-namespace KvStore.Tables.PartiQL;
+namespace KvStore.DynamoDb.Tables.PartiQL;
 
 /// <summary>The limits that statements add to those of items. They are DynamoDB's, unless a comment says otherwise.</summary>
 internal static class StatementLimits

@@ -1,12 +1,12 @@
 using System.Security.Cryptography;
 using System.Text.Json;
 using KvStore.Core.Binary;
-using KvStore.Tables.Errors;
-using KvStore.Tables.Requests;
-using KvStore.Tables.Validation;
-using KvStore.Tables.Values;
+using KvStore.DynamoDb.Tables.Errors;
+using KvStore.DynamoDb.Tables.Requests;
+using KvStore.DynamoDb.Tables.Validation;
+using KvStore.DynamoDb.Tables.Values;
 
-namespace KvStore.Tables.PartiQL;
+namespace KvStore.DynamoDb.Tables.PartiQL;
 
 /// <summary>
 /// The text and the parameters of a statement, and its NextTokens. A token is a hash of both and the last key that was read. It

@@ -1,10 +1,10 @@
 using System.Globalization;
 using System.Text;
-using KvStore.Tables.Errors;
-using KvStore.Tables.Expressions;
-using KvStore.Tables.Values;
+using KvStore.DynamoDb.Tables.Errors;
+using KvStore.DynamoDb.Tables.Expressions;
+using KvStore.DynamoDb.Tables.Values;
 
-namespace KvStore.Tables.PartiQL;
+namespace KvStore.DynamoDb.Tables.PartiQL;
 
 /// <summary>Parses what all clauses of one statement share: names, paths, literals and parameters. Not thread-safe.</summary>
 internal sealed class TermParser(Lexer lexer, IReadOnlyList<AttributeValue> parameters)

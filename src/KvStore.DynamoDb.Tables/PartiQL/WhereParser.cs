@@ -1,8 +1,8 @@
-using KvStore.Tables.Errors;
-using KvStore.Tables.Expressions;
-using KvStore.Tables.Values;
+using KvStore.DynamoDb.Tables.Errors;
+using KvStore.DynamoDb.Tables.Expressions;
+using KvStore.DynamoDb.Tables.Values;
 
-namespace KvStore.Tables.PartiQL;
+namespace KvStore.DynamoDb.Tables.PartiQL;
 
 /// <summary>
 /// Parses the condition of a WHERE clause. Parentheses may hold a condition or an operand, so both are parsed by the same rules

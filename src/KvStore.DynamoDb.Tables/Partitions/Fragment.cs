@@ -1,13 +1,13 @@
 using KvStore.Core;
 using KvStore.Core.PartitionLogs;
 using KvStore.Core.Rows;
-using KvStore.Tables.Calls;
-using KvStore.Tables.Definitions;
-using KvStore.Tables.Streams;
-using KvStore.Tables.Transactions;
-using KvStore.Tables.Values;
+using KvStore.DynamoDb.Tables.Calls;
+using KvStore.DynamoDb.Tables.Definitions;
+using KvStore.DynamoDb.Tables.Streams;
+using KvStore.DynamoDb.Tables.Transactions;
+using KvStore.DynamoDb.Tables.Values;
 
-namespace KvStore.Tables.Partitions;
+namespace KvStore.DynamoDb.Tables.Partitions;
 
 /// <summary>
 /// What one partition has of a table: its schema, items, index entries and pending work. Owned by a <see cref="TableBatch"/>.

@@ -1,9 +1,9 @@
 using KvStore.Core.Rows;
-using KvStore.Tables.Calls;
-using KvStore.Tables.Catalogue;
-using KvStore.Tables.Transactions;
+using KvStore.DynamoDb.Tables.Calls;
+using KvStore.DynamoDb.Tables.Catalogue;
+using KvStore.DynamoDb.Tables.Transactions;
 
-namespace KvStore.Tables.Partitions;
+namespace KvStore.DynamoDb.Tables.Partitions;
 
 /// <summary>
 /// After a rewind, reports a partition's fragments for the <see cref="CatalogueRepair"/>, and asks again for the decisions of

@@ -1,10 +1,10 @@
 using KvStore.Core.Binary;
 using KvStore.Core.PartitionLogs;
 using KvStore.Core.Rows;
-using KvStore.Tables.Definitions;
-using KvStore.Tables.Transactions;
+using KvStore.DynamoDb.Tables.Definitions;
+using KvStore.DynamoDb.Tables.Transactions;
 
-namespace KvStore.Tables.Partitions;
+namespace KvStore.DynamoDb.Tables.Partitions;
 
 /// <summary>The counts, locks and pending work of a <see cref="Fragment"/>, which owns it. A time of 0 means none.</summary>
 internal sealed class FragmentState

@@ -1,6 +1,6 @@
-using KvStore.Tables.Transactions;
+using KvStore.DynamoDb.Tables.Transactions;
 
-namespace KvStore.Tables.Partitions;
+namespace KvStore.DynamoDb.Tables.Partitions;
 
 /// <summary>
 /// Runs the scheduled work of a partition's fragments in its sweeps: backfills, expiry and the recovery of transactions. Each

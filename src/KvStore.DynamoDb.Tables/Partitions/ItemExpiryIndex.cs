@@ -1,9 +1,9 @@
 using System.Text;
 using KvStore.Core.Rows;
-using KvStore.Tables.Transactions;
-using KvStore.Tables.Values;
+using KvStore.DynamoDb.Tables.Transactions;
+using KvStore.DynamoDb.Tables.Values;
 
-namespace KvStore.Tables.Partitions;
+namespace KvStore.DynamoDb.Tables.Partitions;
 
 /// <summary>
 /// Lists a fragment's items by their time to live, and deletes those that have expired. An item is visible until then. Its entry

@@ -1,10 +1,10 @@
 using KvStore.Core.Binary;
 using KvStore.Core.Placement;
 using KvStore.Core.Rows;
-using KvStore.Tables.Definitions;
-using KvStore.Tables.Values;
+using KvStore.DynamoDb.Tables.Definitions;
+using KvStore.DynamoDb.Tables.Values;
 
-namespace KvStore.Tables.Partitions;
+namespace KvStore.DynamoDb.Tables.Partitions;
 
 /// <summary>
 /// Places items and index entries. A position is the token of a partition key, followed by a <see cref="KeyEncoding"/>. The token

@@ -1,7 +1,7 @@
 using KvStore.Core.Binary;
 using KvStore.Core.Rows;
 
-namespace KvStore.Tables.Partitions;
+namespace KvStore.DynamoDb.Tables.Partitions;
 
 /// <summary>
 /// The replies that a partition keeps for an SDK's retries, which can arrive through any node. They form two generations, so a

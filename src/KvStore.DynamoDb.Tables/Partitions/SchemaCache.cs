@@ -1,8 +1,8 @@
 using KvStore.Core.Binary;
 using KvStore.Core.Rows;
-using KvStore.Tables.Definitions;
+using KvStore.DynamoDb.Tables.Definitions;
 
-namespace KvStore.Tables.Partitions;
+namespace KvStore.DynamoDb.Tables.Partitions;
 
 /// <summary>
 /// Recently decoded schemas, because every batch needs one. An entry is used only for an identical row, so it cannot be stale.

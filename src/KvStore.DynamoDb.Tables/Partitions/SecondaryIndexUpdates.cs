@@ -1,10 +1,10 @@
 using KvStore.Core.Identity;
 using KvStore.Core.PartitionLogs;
-using KvStore.Tables.Calls;
-using KvStore.Tables.Definitions;
-using KvStore.Tables.Values;
+using KvStore.DynamoDb.Tables.Calls;
+using KvStore.DynamoDb.Tables.Definitions;
+using KvStore.DynamoDb.Tables.Values;
 
-namespace KvStore.Tables.Partitions;
+namespace KvStore.DynamoDb.Tables.Partitions;
 
 /// <summary>
 /// Maintains the secondary indexes for changes of a fragment's items. It writes local entries at once, and collects global ones

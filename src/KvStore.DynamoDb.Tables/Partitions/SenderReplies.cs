@@ -1,7 +1,7 @@
 using KvStore.Core.Binary;
 using KvStore.Core.PartitionLogs;
 
-namespace KvStore.Tables.Partitions;
+namespace KvStore.DynamoDb.Tables.Partitions;
 
 /// <summary>
 /// The replies that a partition keeps for repeated writes, in one row for each sender. They belong to no table, so a repeat is

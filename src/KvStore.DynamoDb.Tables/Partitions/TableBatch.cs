@@ -4,7 +4,7 @@ using KvStore.Core.Identity;
 using KvStore.Core.PartitionLogs;
 using KvStore.Core.Rows;
 
-namespace KvStore.Tables.Partitions;
+namespace KvStore.DynamoDb.Tables.Partitions;
 
 /// <summary>
 /// The tables' rows as one batch of a partition sees them. A fragment that many calls use is decoded and encoded once. Owned by

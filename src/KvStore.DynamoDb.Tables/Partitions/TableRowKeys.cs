@@ -1,10 +1,10 @@
 using System.Buffers.Binary;
 using System.Text;
 using KvStore.Core.Rows;
-using KvStore.Tables.Streams;
-using KvStore.Tables.Transactions;
+using KvStore.DynamoDb.Tables.Streams;
+using KvStore.DynamoDb.Tables.Transactions;
 
-namespace KvStore.Tables.Partitions;
+namespace KvStore.DynamoDb.Tables.Partitions;
 
 /// <summary>The keys of the tables' rows in a partition, which docs/internals/formats/tables.md specifies. Immutable.</summary>
 internal sealed class TableRowKeys(BucketRows bucket)

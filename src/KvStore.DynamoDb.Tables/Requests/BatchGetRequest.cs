@@ -1,9 +1,9 @@
 using System.Text.Json;
-using KvStore.Tables.Errors;
-using KvStore.Tables.Validation;
-using KvStore.Tables.Values;
+using KvStore.DynamoDb.Tables.Errors;
+using KvStore.DynamoDb.Tables.Validation;
+using KvStore.DynamoDb.Tables.Values;
 
-namespace KvStore.Tables.Requests;
+namespace KvStore.DynamoDb.Tables.Requests;
 
 /// <summary>BatchGetItem. Each of its reads is checked and evaluated as a GetItem.</summary>
 internal sealed record BatchGetRequest(IReadOnlyList<TableReads> Tables, CapacityDetail Capacity)

@@ -1,10 +1,10 @@
 using System.Text.Json;
-using KvStore.Tables.Definitions;
-using KvStore.Tables.Errors;
-using KvStore.Tables.Validation;
-using KvStore.Tables.Values;
+using KvStore.DynamoDb.Tables.Definitions;
+using KvStore.DynamoDb.Tables.Errors;
+using KvStore.DynamoDb.Tables.Validation;
+using KvStore.DynamoDb.Tables.Values;
 
-namespace KvStore.Tables.Requests;
+namespace KvStore.DynamoDb.Tables.Requests;
 
 /// <summary>BatchWriteItem. All its writes are checked first, and then each is applied on its own.</summary>
 internal sealed record BatchWriteRequest(IReadOnlyList<TableWrites> Tables, CapacityDetail Capacity)

@@ -1,10 +1,10 @@
 using System.Text;
 using System.Text.Json;
 using KvStore.Core.Binary;
-using KvStore.Tables.Definitions;
-using KvStore.Tables.Values;
+using KvStore.DynamoDb.Tables.Definitions;
+using KvStore.DynamoDb.Tables.Values;
 
-namespace KvStore.Tables.Requests;
+namespace KvStore.DynamoDb.Tables.Requests;
 
 /// <summary>The capacity units that DynamoDB would charge for a request. They are reported and never enforced.</summary>
 internal sealed record ConsumedCapacity(double Table, IReadOnlyList<IndexCapacity> Indexes)

@@ -1,8 +1,8 @@
 using System.Text.Json;
-using KvStore.Tables.Definitions;
-using KvStore.Tables.Values;
+using KvStore.DynamoDb.Tables.Definitions;
+using KvStore.DynamoDb.Tables.Values;
 
-namespace KvStore.Tables.Requests;
+namespace KvStore.DynamoDb.Tables.Requests;
 
 /// <summary>The items with one partition key, and their entries in local indexes.</summary>
 /// <param name="Key">The partition key.</param>

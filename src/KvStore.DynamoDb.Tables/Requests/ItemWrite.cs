@@ -1,12 +1,12 @@
 using System.Text.Json;
 using KvStore.Core.Binary;
-using KvStore.Tables.Definitions;
-using KvStore.Tables.Errors;
-using KvStore.Tables.Expressions;
-using KvStore.Tables.Validation;
-using KvStore.Tables.Values;
+using KvStore.DynamoDb.Tables.Definitions;
+using KvStore.DynamoDb.Tables.Errors;
+using KvStore.DynamoDb.Tables.Expressions;
+using KvStore.DynamoDb.Tables.Validation;
+using KvStore.DynamoDb.Tables.Values;
 
-namespace KvStore.Tables.Requests;
+namespace KvStore.DynamoDb.Tables.Requests;
 
 /// <summary>A request that changes one item. The port parses and checks it, and the partition's leader applies it.</summary>
 /// <param name="TableName">The table's name, which is not encoded: it is empty after <see cref="Read"/>.</param>

@@ -1,8 +1,8 @@
 using KvStore.Core.Binary;
-using KvStore.Tables.Errors;
-using KvStore.Tables.Values;
+using KvStore.DynamoDb.Tables.Errors;
+using KvStore.DynamoDb.Tables.Values;
 
-namespace KvStore.Tables.Requests;
+namespace KvStore.DynamoDb.Tables.Requests;
 
 /// <summary>The reply to an <see cref="ItemWrite"/>.</summary>
 internal sealed record ItemWriteResult

@@ -1,7 +1,7 @@
 using KvStore.Core.Binary;
-using KvStore.Tables.Values;
+using KvStore.DynamoDb.Tables.Values;
 
-namespace KvStore.Tables.Requests;
+namespace KvStore.DynamoDb.Tables.Requests;
 
 /// <summary>The result of a Query or Scan, or one partition's part of it.</summary>
 /// <param name="Items">The matching items; none if the request only counts.</param>

@@ -1,8 +1,8 @@
-using KvStore.Tables.Errors;
-using KvStore.Tables.Expressions;
-using KvStore.Tables.Values;
+using KvStore.DynamoDb.Tables.Errors;
+using KvStore.DynamoDb.Tables.Expressions;
+using KvStore.DynamoDb.Tables.Values;
 
-namespace KvStore.Tables.Requests;
+namespace KvStore.DynamoDb.Tables.Requests;
 
 /// <summary>
 /// Gathers a page from rows. The limits count rows before the filter, so a page's work is bounded however little matches. The

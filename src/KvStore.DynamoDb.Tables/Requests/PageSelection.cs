@@ -1,7 +1,7 @@
 using KvStore.Core.Binary;
-using KvStore.Tables.Expressions;
+using KvStore.DynamoDb.Tables.Expressions;
 
-namespace KvStore.Tables.Requests;
+namespace KvStore.DynamoDb.Tables.Requests;
 
 /// <summary>What a page of a Query or Scan takes from the rows that it reads, and when it ends.</summary>
 /// <param name="KeyNames">The attributes of LastEvaluatedKey.</param>

@@ -1,8 +1,8 @@
 using System.Text.Json;
-using KvStore.Tables.Errors;
-using KvStore.Tables.Validation;
+using KvStore.DynamoDb.Tables.Errors;
+using KvStore.DynamoDb.Tables.Validation;
 
-namespace KvStore.Tables.Requests;
+namespace KvStore.DynamoDb.Tables.Requests;
 
 /// <summary>TransactGetItems.</summary>
 internal sealed record TransactGetRequest(IReadOnlyList<GetItemRequest> Reads, CapacityDetail Capacity)

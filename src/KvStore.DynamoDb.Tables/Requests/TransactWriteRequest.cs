@@ -1,8 +1,8 @@
 using System.Text.Json;
-using KvStore.Tables.Errors;
-using KvStore.Tables.Validation;
+using KvStore.DynamoDb.Tables.Errors;
+using KvStore.DynamoDb.Tables.Validation;
 
-namespace KvStore.Tables.Requests;
+namespace KvStore.DynamoDb.Tables.Requests;
 
 /// <summary>TransactWriteItems. Each action has the request's <paramref name="Capacity"/>.</summary>
 internal sealed record TransactWriteRequest(IReadOnlyList<ItemWrite> Actions, CapacityDetail Capacity)

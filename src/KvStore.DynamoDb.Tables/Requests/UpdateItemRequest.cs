@@ -1,11 +1,11 @@
 using System.Text.Json;
-using KvStore.Tables.Definitions;
-using KvStore.Tables.Errors;
-using KvStore.Tables.Expressions;
-using KvStore.Tables.Validation;
-using KvStore.Tables.Values;
+using KvStore.DynamoDb.Tables.Definitions;
+using KvStore.DynamoDb.Tables.Errors;
+using KvStore.DynamoDb.Tables.Expressions;
+using KvStore.DynamoDb.Tables.Validation;
+using KvStore.DynamoDb.Tables.Values;
 
-namespace KvStore.Tables.Requests;
+namespace KvStore.DynamoDb.Tables.Requests;
 
 /// <summary>UpdateItem. It creates an item that does not exist, from its key, unless AttributeUpdates only deletes.</summary>
 internal sealed record UpdateItemRequest(string TableName, Item Item, Update Update) : ItemWrite(TableName, Item)

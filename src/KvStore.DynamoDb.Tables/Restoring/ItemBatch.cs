@@ -1,8 +1,8 @@
 using KvStore.Core.Binary;
-using KvStore.Tables.Definitions;
-using KvStore.Tables.Values;
+using KvStore.DynamoDb.Tables.Definitions;
+using KvStore.DynamoDb.Tables.Values;
 
-namespace KvStore.Tables.Restoring;
+namespace KvStore.DynamoDb.Tables.Restoring;
 
 /// <summary>Items of a backup for one table, which is created if it does not exist. Idempotent.</summary>
 internal sealed record ItemBatch(TableDefinition Table, ItemBatchMode Mode, IReadOnlyList<Item> Items)

@@ -1,14 +1,14 @@
 using KvStore.Core.Binary;
 using KvStore.Core.PartitionLogs;
 using KvStore.Core.Rows;
-using KvStore.Tables.Calls;
-using KvStore.Tables.Catalogue;
-using KvStore.Tables.Definitions;
-using KvStore.Tables.Partitions;
-using KvStore.Tables.Transactions;
-using KvStore.Tables.Values;
+using KvStore.DynamoDb.Tables.Calls;
+using KvStore.DynamoDb.Tables.Catalogue;
+using KvStore.DynamoDb.Tables.Definitions;
+using KvStore.DynamoDb.Tables.Partitions;
+using KvStore.DynamoDb.Tables.Transactions;
+using KvStore.DynamoDb.Tables.Values;
 
-namespace KvStore.Tables.Restoring;
+namespace KvStore.DynamoDb.Tables.Restoring;
 
 /// <summary>
 /// Reads the tables in one partition's rows in a backup. Indexes are not read: a restore builds them anew. As in DynamoDB, a

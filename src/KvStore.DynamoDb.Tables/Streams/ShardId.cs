@@ -2,7 +2,7 @@ using KvStore.Core.Binary;
 using KvStore.Core.Identity;
 using KvStore.Core.Placement;
 
-namespace KvStore.Tables.Streams;
+namespace KvStore.DynamoDb.Tables.Streams;
 
 /// <summary>Identifies one of a stream's shards. They never split, so they are the same after any ring change.</summary>
 internal readonly record struct ShardId(TableStreamId Stream, int Number)

@@ -1,6 +1,6 @@
 using KvStore.Core.Binary;
 
-namespace KvStore.Tables.Streams;
+namespace KvStore.DynamoDb.Tables.Streams;
 
 /// <summary>Consecutive records of a shard, and its state at that time.</summary>
 /// <param name="First">The number of the shard's oldest record, or <paramref name="Next"/> if it has none.</param>

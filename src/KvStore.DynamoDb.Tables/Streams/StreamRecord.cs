@@ -1,8 +1,8 @@
 using KvStore.Core.Binary;
-using KvStore.Tables.Definitions;
-using KvStore.Tables.Values;
+using KvStore.DynamoDb.Tables.Definitions;
+using KvStore.DynamoDb.Tables.Values;
 
-namespace KvStore.Tables.Streams;
+namespace KvStore.DynamoDb.Tables.Streams;
 
 /// <summary>One change of an item.</summary>
 /// <param name="Kind">What has happened.</param>

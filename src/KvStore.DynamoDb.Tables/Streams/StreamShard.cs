@@ -1,8 +1,8 @@
 using KvStore.Core.Binary;
 using KvStore.Core.Rows;
-using KvStore.Tables.Partitions;
+using KvStore.DynamoDb.Tables.Partitions;
 
-namespace KvStore.Tables.Streams;
+namespace KvStore.DynamoDb.Tables.Streams;
 
 /// <summary>
 /// The records of one shard, in the partition that stores it. A shard without rows is open and empty. Valid within one call.

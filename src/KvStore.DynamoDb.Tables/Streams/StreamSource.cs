@@ -1,9 +1,9 @@
 using KvStore.Core.PartitionLogs;
-using KvStore.Tables.Calls;
-using KvStore.Tables.Partitions;
-using KvStore.Tables.Values;
+using KvStore.DynamoDb.Tables.Calls;
+using KvStore.DynamoDb.Tables.Partitions;
+using KvStore.DynamoDb.Tables.Values;
 
-namespace KvStore.Tables.Streams;
+namespace KvStore.DynamoDb.Tables.Streams;
 
 /// <summary>A fragment's part in its table's stream. All its records go to one shard, so the outbox keeps their order.</summary>
 internal static class StreamSource

@@ -1,7 +1,7 @@
-using KvStore.Tables.Catalogue;
-using KvStore.Tables.Partitions;
+using KvStore.DynamoDb.Tables.Catalogue;
+using KvStore.DynamoDb.Tables.Partitions;
 
-namespace KvStore.Tables.Streams;
+namespace KvStore.DynamoDb.Tables.Streams;
 
 /// <summary>Removes old records and ended streams in a partition's sweeps, by the time of a majority.</summary>
 internal static class StreamTask

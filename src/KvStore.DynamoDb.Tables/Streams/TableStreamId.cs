@@ -2,9 +2,9 @@ using System.Buffers.Binary;
 using System.Text;
 using KvStore.Core.Binary;
 using KvStore.Core.Rows;
-using KvStore.Tables.Definitions;
+using KvStore.DynamoDb.Tables.Definitions;
 
-namespace KvStore.Tables.Streams;
+namespace KvStore.DynamoDb.Tables.Streams;
 
 /// <summary>
 /// Identifies a stream, as its ARN does. The table's name is part of every row's key, so the right to read one table cannot reach

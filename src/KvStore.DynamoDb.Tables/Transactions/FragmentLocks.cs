@@ -1,7 +1,7 @@
 using KvStore.Core.Binary;
 using KvStore.Core.Identity;
 
-namespace KvStore.Tables.Transactions;
+namespace KvStore.DynamoDb.Tables.Transactions;
 
 /// <summary>The locks that one transaction holds in a fragment. Owned by that fragment's state.</summary>
 /// <param name="transaction">The attempt.</param>

@@ -1,11 +1,11 @@
 using KvStore.Core;
 using KvStore.Core.Binary;
 using KvStore.Core.Rows;
-using KvStore.Tables.Calls;
-using KvStore.Tables.Partitions;
-using KvStore.Tables.Values;
+using KvStore.DynamoDb.Tables.Calls;
+using KvStore.DynamoDb.Tables.Partitions;
+using KvStore.DynamoDb.Tables.Values;
 
-namespace KvStore.Tables.Transactions;
+namespace KvStore.DynamoDb.Tables.Transactions;
 
 /// <summary>
 /// The prepared transactions of a fragment. Each action locks its item, and one that changes it stores the new item as an intent.

@@ -1,8 +1,8 @@
 using KvStore.Core.Binary;
 using KvStore.Core.Decisions;
-using KvStore.Tables.Partitions;
+using KvStore.DynamoDb.Tables.Partitions;
 
-namespace KvStore.Tables.Transactions;
+namespace KvStore.DynamoDb.Tables.Transactions;
 
 /// <summary>
 /// What a partition remembers of transactions; see <see cref="LedgerRow"/>. The rows are grouped in

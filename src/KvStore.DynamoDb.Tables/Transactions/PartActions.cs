@@ -1,11 +1,11 @@
 using KvStore.Core.Binary;
-using KvStore.Tables.Calls;
-using KvStore.Tables.Errors;
-using KvStore.Tables.Partitions;
-using KvStore.Tables.Requests;
-using KvStore.Tables.Values;
+using KvStore.DynamoDb.Tables.Calls;
+using KvStore.DynamoDb.Tables.Errors;
+using KvStore.DynamoDb.Tables.Partitions;
+using KvStore.DynamoDb.Tables.Requests;
+using KvStore.DynamoDb.Tables.Values;
 
-namespace KvStore.Tables.Transactions;
+namespace KvStore.DynamoDb.Tables.Transactions;
 
 /// <summary>The actions of a transaction in one fragment.</summary>
 /// <param name="Table">The table's id.</param>

@@ -1,7 +1,7 @@
 using KvStore.Core.Binary;
-using KvStore.Tables.Requests;
+using KvStore.DynamoDb.Tables.Requests;
 
-namespace KvStore.Tables.Transactions;
+namespace KvStore.DynamoDb.Tables.Transactions;
 
 /// <summary>The results of a transaction's actions in one fragment, and the size of the items that they write.</summary>
 internal sealed record PartResult(IReadOnlyList<ItemWriteResult> Results, long Bytes)

@@ -1,7 +1,7 @@
 using KvStore.Core.Binary;
 using KvStore.Core.Rows;
 
-namespace KvStore.Tables.Transactions;
+namespace KvStore.DynamoDb.Tables.Transactions;
 
 /// <summary>
 /// Counts the changes of a fragment's items, and keeps short hashes of the last ones. It tells a transactional read whether an

@@ -5,9 +5,9 @@ using KvStore.Core.Binary;
 using KvStore.Core.Causality;
 using KvStore.Core.Placement;
 using KvStore.Core.Rows;
-using KvStore.Tables.Validation;
+using KvStore.DynamoDb.Tables.Validation;
 
-namespace KvStore.Tables.Transactions;
+namespace KvStore.DynamoDb.Tables.Transactions;
 
 /// <summary>An idempotency token, as hashes: a transaction's ClientRequestToken, or an SDK's invocation id.</summary>
 /// <param name="Name">The hash of the account and the token, so that accounts do not share tokens.</param>

@@ -1,7 +1,7 @@
 using KvStore.Core.Binary;
 using KvStore.Core.Rows;
 
-namespace KvStore.Tables.Transactions;
+namespace KvStore.DynamoDb.Tables.Transactions;
 
 /// <summary>Identifies one attempt of a transaction.</summary>
 /// <param name="StartedAt">The coordinator's time when the request arrived, in milliseconds since 1970 (UTC).</param>

@@ -1,8 +1,8 @@
 using System.Buffers;
 using System.Text.Json;
-using KvStore.Tables.Errors;
+using KvStore.DynamoDb.Tables.Errors;
 
-namespace KvStore.Tables.Validation;
+namespace KvStore.DynamoDb.Tables.Validation;
 
 /// <summary>The second step of validation: required members, lengths, ranges, patterns and enumerations.</summary>
 internal sealed class ConstraintCheck

@@ -2,9 +2,9 @@ using System.Runtime.InteropServices;
 using System.Text;
 using System.Text.Json;
 using System.Text.Unicode;
-using KvStore.Tables.Errors;
+using KvStore.DynamoDb.Tables.Errors;
 
-namespace KvStore.Tables.Validation;
+namespace KvStore.DynamoDb.Tables.Validation;
 
 /// <summary>Parses a request's body, and reads members that have passed their <see cref="Shape"/>. Null means absent.</summary>
 internal static class RequestJson

@@ -1,7 +1,7 @@
 using System.Text.Json;
-using KvStore.Tables.Errors;
+using KvStore.DynamoDb.Tables.Errors;
 
-namespace KvStore.Tables.Validation;
+namespace KvStore.DynamoDb.Tables.Validation;
 
 /// <summary>
 /// The JSON type and the constraints of a request or of one of its members. A structure lists its members in the order in which

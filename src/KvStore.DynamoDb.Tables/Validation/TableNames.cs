@@ -1,4 +1,4 @@
-namespace KvStore.Tables.Validation;
+namespace KvStore.DynamoDb.Tables.Validation;
 
 /// <summary>A request may name a table by its ARN. All regions and accounts see the same tables.</summary>
 internal static class TableNames

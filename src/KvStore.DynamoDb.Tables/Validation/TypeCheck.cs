@@ -1,10 +1,10 @@
 using System.Buffers.Text;
 using System.Text;
 using System.Text.Json;
-using KvStore.Tables.Errors;
-using KvStore.Tables.Values;
+using KvStore.DynamoDb.Tables.Errors;
+using KvStore.DynamoDb.Tables.Values;
 
-namespace KvStore.Tables.Validation;
+namespace KvStore.DynamoDb.Tables.Validation;
 
 /// <summary>The first step of validation: every member has its JSON type. The messages are those of DynamoDB's parser.</summary>
 internal static class TypeCheck

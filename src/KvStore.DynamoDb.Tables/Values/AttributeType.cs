@@ -1,4 +1,4 @@
-namespace KvStore.Tables.Values;
+namespace KvStore.DynamoDb.Tables.Values;
 
 /// <summary>The names are DynamoDB's type descriptors. The values are part of the stored format.</summary>
 internal enum AttributeType : byte

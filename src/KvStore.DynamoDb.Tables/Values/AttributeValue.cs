@@ -1,6 +1,6 @@
 using System.Text;
 
-namespace KvStore.Tables.Values;
+namespace KvStore.DynamoDb.Tables.Values;
 
 /// <summary>
 /// An immutable view of an encoded value. Nested values are found in place, so nothing is ever decoded into a tree.

@@ -1,9 +1,9 @@
 using KvStore.Core;
 using KvStore.Core.Binary;
 using KvStore.Core.Causality;
-using KvStore.Tables.Errors;
+using KvStore.DynamoDb.Tables.Errors;
 
-namespace KvStore.Tables.Values;
+namespace KvStore.DynamoDb.Tables.Values;
 
 /// <summary>
 /// An item, a key or any other set of named attributes: an immutable view of its stored form, which is its size as a varint,

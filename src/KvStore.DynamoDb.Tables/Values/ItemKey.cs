@@ -1,4 +1,4 @@
-namespace KvStore.Tables.Values;
+namespace KvStore.DynamoDb.Tables.Values;
 
 /// <summary>
 /// A key of a table or index, as the payloads of its values. They are normalized, and sort as DynamoDB sorts the values.

@@ -1,9 +1,9 @@
 using System.Buffers.Text;
 using System.Text.Json;
-using KvStore.Tables.Errors;
-using KvStore.Tables.Validation;
+using KvStore.DynamoDb.Tables.Errors;
+using KvStore.DynamoDb.Tables.Validation;
 
-namespace KvStore.Tables.Values;
+namespace KvStore.DynamoDb.Tables.Values;
 
 /// <summary>
 /// Encodes JSON values that have passed their <see cref="Shape"/>, and throws a <see cref="TableException"/> for an invalid one.

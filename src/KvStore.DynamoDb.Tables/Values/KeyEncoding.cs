@@ -1,7 +1,7 @@
 using KvStore.Core.Rows;
-using KvStore.Tables.Definitions;
+using KvStore.DynamoDb.Tables.Definitions;
 
-namespace KvStore.Tables.Values;
+namespace KvStore.DynamoDb.Tables.Values;
 
 /// <summary>
 /// The part of a row's key that identifies an item or an index entry. A partition key has a length of two bytes, because its

@@ -1,6 +1,6 @@
 using KvStore.Core.Rows;
 
-namespace KvStore.Tables.Values;
+namespace KvStore.DynamoDb.Tables.Values;
 
 /// <summary>An interval of sort keys. Its bounds compare with payloads, and need not be valid keys. Immutable.</summary>
 /// <param name="Begin">The first payload in the interval.</param>

@@ -1,6 +1,6 @@
 using KvStore.Core.Causality;
 
-namespace KvStore.Tables.Values;
+namespace KvStore.DynamoDb.Tables.Values;
 
 /// <summary>
 /// The stored form of values, and DynamoDB's size rule. With <c>bytes</c> for a varint length and that many bytes, a map's entry

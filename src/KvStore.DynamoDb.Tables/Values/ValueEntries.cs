@@ -1,6 +1,6 @@
 using KvStore.Core;
 
-namespace KvStore.Tables.Values;
+namespace KvStore.DynamoDb.Tables.Values;
 
 /// <summary>Enumerates a map, list or set without allocating. Only the entries of a map have names.</summary>
 internal struct ValueEntries(AttributeValue container)

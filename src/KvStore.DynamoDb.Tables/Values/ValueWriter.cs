@@ -1,7 +1,7 @@
 using System.Buffers;
 using KvStore.Core.Causality;
 
-namespace KvStore.Tables.Values;
+namespace KvStore.DynamoDb.Tables.Values;
 
 /// <summary>Writes the format of <see cref="ValueEncoding"/> into a pooled buffer. Not thread-safe.</summary>
 internal sealed class ValueWriter : IDisposable

@@ -1,5 +1,5 @@
+using KvStore.Backups.Continuous;
 using KvStore.Core.Identity;
-using KvStore.Data.Archives;
 
 namespace KvStore.Hosting.Backups;
 

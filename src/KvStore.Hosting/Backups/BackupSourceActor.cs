@@ -1,9 +1,9 @@
 using System.Buffers.Binary;
 using System.Text.Json;
 using Akka.Actor;
+using KvStore.Backups.Continuous;
+using KvStore.Backups.Full;
 using KvStore.Core.Identity;
-using KvStore.Data.Archives;
-using KvStore.Data.Backups;
 using KvStore.Storage.Vfs;
 
 namespace KvStore.Hosting.Backups;

@@ -2,9 +2,9 @@ using Akka;
 using Akka.Actor;
 using Akka.Configuration;
 using Akka.Event;
-using KvStore.Cli.Restoring;
-using KvStore.Data.Archives;
-using KvStore.Data.Backups;
+using KvStore.Backups.Continuous;
+using KvStore.Backups.Full;
+using KvStore.Cli.Backups.Restore;
 using KvStore.Node;
 
 namespace KvStore.Hosting.Backups;

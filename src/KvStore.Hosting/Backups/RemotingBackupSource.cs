@@ -2,9 +2,10 @@ using System.Buffers.Binary;
 using System.Collections.Concurrent;
 using System.Text.Json;
 using Akka.Actor;
+using KvStore.Backups.Continuous;
+using KvStore.Backups.Full;
 using KvStore.Core.Identity;
-using KvStore.Data.Archives;
-using KvStore.Data.Backups;
+using KvStore.Data;
 using KvStore.Node;
 using Kind = KvStore.Hosting.Backups.BackupCall.Kind;
 

@@ -1,10 +1,11 @@
 using KvStore.Core.Accounts;
-using KvStore.Listeners.Runtime;
 using KvStore.Node.Accounts;
+using KvStore.Ports.Runtime;
+using KvStore.Ports.Web;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Routing;
 
-namespace KvStore.Listeners.Http;
+namespace KvStore.Http.Api;
 
 /// <summary>
 /// Logs a request in, applies the <see cref="RouteRule"/> of its route, and audits administrative changes. Thread-safe.
@@ -14,10 +15,6 @@ internal sealed class AccessMiddleware(Authenticator accounts, LoginPort port)
 {
     private readonly HttpLogins _logins = new(accounts, port);
     private readonly MinuteCounter _batches = new(ListenerRuntime.Machine.Time);
-
-    /// <summary>Whether the path is that of a health check. <c>OPTIONS *</c> has no path.</summary>
-    public static bool IsAboutHealth(PathString path) =>
-        !path.HasValue || path == "/" || path.StartsWithSegments("/health", StringComparison.Ordinal);
 
     public static IResult Denied(string message) =>
         Results.Json(new { schema = 1, outcome = "refused", message }, statusCode: StatusCodes.Status403Forbidden);
@@ -42,7 +39,7 @@ internal sealed class AccessMiddleware(Authenticator accounts, LoginPort port)
     {
         // A request that matches no route gets 404 or 405.
         var rule = context.GetEndpoint() is RouteEndpoint route ? route.Metadata.GetMetadata<RouteRule>()
-            : IsAboutHealth(context.Request.Path) ? RouteRule.Open
+            : SameOriginMiddleware.IsAboutHealth(context.Request.Path) ? RouteRule.Open
             : RouteRule.Read;
         return rule is null
             ? Denied("This route has no access rule, so no account may use it. Nothing was changed. Report this as a bug.")

@@ -2,7 +2,7 @@ using KvStore.Core.Identity;
 using KvStore.Wire;
 using Microsoft.AspNetCore.Http;
 
-namespace KvStore.Listeners.Http;
+namespace KvStore.Http.Api;
 
 /// <summary>
 /// Refuses a request that names another cluster or node, because an address can pass from one to another at any time. It precedes

@@ -1,9 +1,9 @@
-using KvStore.Listeners.Keys;
 using KvStore.Node.Overload;
+using KvStore.Ports.Keys;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Routing;
 
-namespace KvStore.Listeners.Http;
+namespace KvStore.Http.Api;
 
 /// <summary>Makes the requests on keys and items wait for admission. Status and administration stay available.</summary>
 internal static class AdmissionMiddleware

@@ -2,15 +2,15 @@ using KvStore.Core.Accounts;
 using KvStore.Core.Buckets;
 using KvStore.Core.Identity;
 using KvStore.Core.Placement;
-using KvStore.Listeners.Keys;
 using KvStore.Node;
 using KvStore.Node.Counting;
 using KvStore.Node.RingOwner;
+using KvStore.Ports.Keys;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Routing;
 
-namespace KvStore.Listeners.Http;
+namespace KvStore.Http.Api;
 
 /// <summary>
 /// HTTP routes that list, create, alter, empty and drop buckets. Each change is a new ring epoch and gets the same responses as a

@@ -1,15 +1,15 @@
+using KvStore.Backups.Continuous;
+using KvStore.Backups.Full;
 using KvStore.Core.Placement;
-using KvStore.Data.Archives;
-using KvStore.Data.Backups;
-using KvStore.Listeners.Runtime;
 using KvStore.Node.Disk;
+using KvStore.Ports.Runtime;
 using KvStore.Storage;
 using KvStore.Storage.Vfs;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Routing;
 
-namespace KvStore.Listeners.Http;
+namespace KvStore.Http.Api;
 
 /// <summary>HTTP routes that <c>kv backup</c> uses to take a checkpoint, download its files and drop it.</summary>
 internal sealed class CheckpointEndpoints

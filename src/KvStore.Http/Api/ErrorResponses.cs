@@ -1,7 +1,8 @@
 using System.Text.RegularExpressions;
+using KvStore.Ports;
 using Microsoft.AspNetCore.Http;
 
-namespace KvStore.Listeners.Http;
+namespace KvStore.Http.Api;
 
 /// <summary>Adds a JSON message to error responses that ASP.NET would send with only a status code.</summary>
 internal static partial class ErrorResponses

@@ -1,10 +1,10 @@
-using KvStore.DynamoDb.Protocol;
-using KvStore.Listeners.DynamoDb;
+using KvStore.DynamoDb.Server;
+using KvStore.DynamoDb.Server.Protocol;
 using KvStore.Node.Actors;
 using KvStore.Transport.Connections;
 using Microsoft.AspNetCore.Http;
 
-namespace KvStore.Listeners.Http;
+namespace KvStore.Http.Api;
 
 /// <summary>Reports a bug in an HTTP or DynamoDB request, answers with status 500, and closes the connection.</summary>
 internal static class FailureMiddleware

@@ -7,7 +7,7 @@ using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Routing;
 
-namespace KvStore.Listeners.Http;
+namespace KvStore.Http.Api;
 
 /// <summary>HTTP routes for replica convergence: pending hints, anti-entropy progress and tombstones to be reaped.</summary>
 internal static class HealingEndpoints

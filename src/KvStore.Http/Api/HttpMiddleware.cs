@@ -1,9 +1,10 @@
 using System.Net;
-using KvStore.Listeners.Settings;
 using KvStore.Node.Accounts;
+using KvStore.Ports.Settings;
+using KvStore.Ports.Web;
 using Microsoft.AspNetCore.Builder;
 
-namespace KvStore.Listeners.Http;
+namespace KvStore.Http.Api;
 
 /// <summary>Installs the middleware that every HTTP request passes through, in this order, before it reaches a route.</summary>
 internal static class HttpMiddleware

@@ -2,7 +2,7 @@ using System.Reflection;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Routing;
 
-namespace KvStore.Listeners.Http;
+namespace KvStore.Http.Api;
 
 /// <summary>
 /// Middleware that refuses input which a route would ignore: an unknown or repeated parameter, or a condition. The route would do

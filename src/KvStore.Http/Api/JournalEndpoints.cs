@@ -1,10 +1,11 @@
 using System.Text.Json;
-using KvStore.Listeners.Journals;
-using KvStore.Listeners.Keys;
+using KvStore.Http.Journals;
+using KvStore.Ports.Keys;
+using KvStore.Ports.Web;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Routing;
 
-namespace KvStore.Listeners.Http;
+namespace KvStore.Http.Api;
 
 /// <summary>HTTP routes on event journals, for <c>kv journal</c> and the web UI. A 503 can be retried. Thread-safe.</summary>
 internal static class JournalEndpoints

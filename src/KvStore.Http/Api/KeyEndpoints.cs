@@ -16,7 +16,7 @@ using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Routing;
 
-namespace KvStore.Listeners.Http;
+namespace KvStore.Http.Api;
 
 /// <summary>
 /// HTTP routes that show a key's nodes and the copy on each. The key is given as <c>key</c> (URL-encoded bytes) or <c>hex</c>

@@ -1,10 +1,11 @@
 using System.Globalization;
-using KvStore.Data.Backups;
+using KvStore.Backups.Full;
+using KvStore.Data;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Routing;
 
-namespace KvStore.Listeners.Http;
+namespace KvStore.Http.Api;
 
 /// <summary>
 /// HTTP routes with which <c>kv backup</c> seals, reads and releases a node's commit log. It calls them every few seconds, so the

@@ -1,4 +1,4 @@
-namespace KvStore.Listeners.Http;
+namespace KvStore.Http.Api;
 
 /// <summary>Counts events by name in windows of one minute. A window begins with its first event. Thread-safe.</summary>
 internal sealed class MinuteCounter(TimeProvider time)

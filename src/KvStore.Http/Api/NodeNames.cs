@@ -5,7 +5,7 @@ using KvStore.Node;
 using KvStore.Node.RingOwner;
 using Microsoft.AspNetCore.Http;
 
-namespace KvStore.Listeners.Http;
+namespace KvStore.Http.Api;
 
 /// <summary>Resolves node names in console and HTTP requests: a full ID, or a prefix of at least four digits.</summary>
 internal static class NodeNames

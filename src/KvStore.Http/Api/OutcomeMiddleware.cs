@@ -1,10 +1,10 @@
-using KvStore.Listeners.Runtime;
 using KvStore.Node.Calls;
+using KvStore.Ports.Runtime;
 using KvStore.Transport.Connections;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Routing;
 
-namespace KvStore.Listeners.Http;
+namespace KvStore.Http.Api;
 
 /// <summary>
 /// Counts the outcomes of the requests on keys, tables and journals. Health checks, status and administration are left out,

@@ -1,8 +1,8 @@
 using System.Net;
 using System.Text;
-using KvStore.Listeners.Keys;
+using KvStore.Ports.Keys;
 
-namespace KvStore.Listeners.Http;
+namespace KvStore.Http.Api;
 
 /// <summary>
 /// Decodes the tail of a URL path as bytes, including slashes: <c>%FF</c> is the byte FF, and a plus stays a plus. ASP.NET

@@ -2,11 +2,11 @@ using System.Buffers.Text;
 using System.Globalization;
 using System.Text;
 using KvStore.Core.StrongCalls;
-using KvStore.Listeners.Keys;
+using KvStore.Ports.Keys;
 using Microsoft.AspNetCore.Http;
 using Microsoft.Net.Http.Headers;
 
-namespace KvStore.Listeners.Http;
+namespace KvStore.Http.Api;
 
 /// <summary>
 /// Parses <c>If-Match</c> and <c>If-None-Match</c> (RFC 9110, 13.1) on writes. An ETag is a key's causal context, or a strong

@@ -3,7 +3,7 @@ using System.Text;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.WebUtilities;
 
-namespace KvStore.Listeners.Http;
+namespace KvStore.Http.Api;
 
 /// <summary>
 /// Decodes a query parameter as bytes: <c>%FF</c> is the byte FF, whether or not it is valid UTF-8. ASP.NET decodes parameters to

@@ -1,4 +1,4 @@
-namespace KvStore.Listeners.Http;
+namespace KvStore.Http.Api;
 
 /// <summary>Marks a route whose request body is a value and is never parsed as parameters, whatever its content type.</summary>
 internal sealed class RawBodyMetadata

@@ -1,11 +1,11 @@
 using KvStore.Core.Accounts;
 using KvStore.Core.Identity;
-using KvStore.Listeners.Keys;
 using KvStore.Node.Accounts;
+using KvStore.Ports.Keys;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Http.Features;
 
-namespace KvStore.Listeners.Http;
+namespace KvStore.Http.Api;
 
 /// <summary>
 /// The login of one request. It closes the connection if the request loses its right while it runs, as a download or a slow

@@ -1,8 +1,8 @@
-using KvStore.Listeners.Requests;
-using KvStore.Listeners.Runtime;
 using KvStore.Node.Memory;
+using KvStore.Ports.Requests;
+using KvStore.Ports.Runtime;
 
-namespace KvStore.Listeners.Http;
+namespace KvStore.Http.Api;
 
 /// <summary>The memory of an HTTP request's replies, one at a time. It waits only briefly.</summary>
 internal sealed class ResponseMemory(RequestMemory.Share share) : ReplyMemory

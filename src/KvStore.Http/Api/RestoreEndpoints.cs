@@ -4,17 +4,18 @@ using KvStore.Core.Identity;
 using KvStore.Core.Journals;
 using KvStore.Core.PartitionLogs;
 using KvStore.Core.SortedRows;
-using KvStore.DynamoDb.Administration;
-using KvStore.Listeners.Keys;
+using KvStore.DynamoDb.Server.Administration;
+using KvStore.DynamoDb.Tables.Errors;
+using KvStore.DynamoDb.Tables.Restoring;
 using KvStore.Node.Tables;
-using KvStore.Tables.Errors;
-using KvStore.Tables.Restoring;
+using KvStore.Ports.Keys;
+using KvStore.Ports.Web;
 using KvStore.Wire;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Routing;
 
-namespace KvStore.Listeners.Http;
+namespace KvStore.Http.Api;
 
 /// <summary>
 /// HTTP routes for <c>kv restore</c>. Request bodies use the binary wire format. A 503 means that the request can be retried.

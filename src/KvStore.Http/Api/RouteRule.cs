@@ -2,7 +2,7 @@ using KvStore.Core.Accounts;
 using KvStore.Node.Accounts;
 using Microsoft.AspNetCore.Http;
 
-namespace KvStore.Listeners.Http;
+namespace KvStore.Http.Api;
 
 /// <summary>
 /// What a route needs, and how the audit log records it. <see cref="AccessMiddleware"/> refuses a route that has no rule. A route

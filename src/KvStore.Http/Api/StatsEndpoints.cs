@@ -1,11 +1,11 @@
-using KvStore.Listeners.Resp;
 using KvStore.Node;
+using KvStore.Redis.Server;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Routing;
 using Microsoft.Extensions.DependencyInjection;
 
-namespace KvStore.Listeners.Http;
+namespace KvStore.Http.Api;
 
 /// <summary>
 /// A short summary of a node's activity since its start and of its resource usage, for operators. Programs use <c>/metrics</c>,

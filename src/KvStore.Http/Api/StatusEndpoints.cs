@@ -7,12 +7,13 @@ using KvStore.Core.Placement;
 using KvStore.Node;
 using KvStore.Node.Clocks;
 using KvStore.Node.Health;
+using KvStore.Ports;
 using KvStore.Storage;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Routing;
 
-namespace KvStore.Listeners.Http;
+namespace KvStore.Http.Api;
 
 /// <summary>HTTP routes for node status and health probes.</summary>
 internal static class StatusEndpoints

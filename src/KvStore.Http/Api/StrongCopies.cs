@@ -8,7 +8,7 @@ using KvStore.Core.Strong;
 using KvStore.Node;
 using Microsoft.AspNetCore.Http;
 
-namespace KvStore.Listeners.Http;
+namespace KvStore.Http.Api;
 
 /// <summary>The reply of <c>/v1/explain</c> for a strong key, in the format that it has for other keys.</summary>
 internal static class StrongCopies

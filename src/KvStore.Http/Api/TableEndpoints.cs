@@ -6,23 +6,24 @@ using KvStore.Core.Accounts;
 using KvStore.Core.Binary;
 using KvStore.Core.Buckets;
 using KvStore.Core.RollingUpgrade;
-using KvStore.DynamoDb.Administration;
-using KvStore.DynamoDb.Protocol;
-using KvStore.Listeners.Keys;
-using KvStore.Listeners.Runtime;
+using KvStore.DynamoDb.Server.Administration;
+using KvStore.DynamoDb.Server.Protocol;
+using KvStore.DynamoDb.Tables.Definitions;
+using KvStore.DynamoDb.Tables.Errors;
+using KvStore.DynamoDb.Tables.Requests;
+using KvStore.DynamoDb.Tables.Restoring;
+using KvStore.DynamoDb.Tables.Validation;
+using KvStore.DynamoDb.Tables.Values;
 using KvStore.Node;
 using KvStore.Node.Memory;
 using KvStore.Node.Tables;
-using KvStore.Tables.Definitions;
-using KvStore.Tables.Errors;
-using KvStore.Tables.Requests;
-using KvStore.Tables.Restoring;
-using KvStore.Tables.Validation;
-using KvStore.Tables.Values;
+using KvStore.Ports.Keys;
+using KvStore.Ports.Runtime;
+using KvStore.Ports.Web;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Routing;
 
-namespace KvStore.Listeners.Http;
+namespace KvStore.Http.Api;
 
 /// <summary>
 /// HTTP routes on DynamoDB tables, for the web UI, <c>kv export</c> and <c>kv import</c>. A 503 means that the request can be

@@ -1,7 +1,7 @@
 using Akka.Actor;
 using Microsoft.AspNetCore.Http;
 
-namespace KvStore.Listeners.Http;
+namespace KvStore.Http.Api;
 
 /// <summary>
 /// Turns a timeout of one of the node's actors into a 503 that says whether anything may have changed and what to do.

@@ -1,13 +1,14 @@
 using System.Globalization;
-using KvStore.Listeners.Keys;
-using KvStore.Listeners.Requests;
 using KvStore.Node.Memory;
+using KvStore.Ports.Keys;
+using KvStore.Ports.Requests;
+using KvStore.Ports.Web;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Routing;
 using Microsoft.Net.Http.Headers;
 
-namespace KvStore.Listeners.Http;
+namespace KvStore.Http.Api;
 
 /// <summary>
 /// HTTP routes that read, write and delete values. The body is the raw value, and an ETag identifies the state that a write is

@@ -1,12 +1,12 @@
 using System.Globalization;
-using KvStore.Commands.Expiries;
 using KvStore.Core.Buckets;
 using KvStore.Core.Identity;
-using KvStore.Listeners.Keys;
+using KvStore.Ports.Keys;
+using KvStore.Redis.Commands.Expiries;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Http.Features;
 
-namespace KvStore.Listeners.Http;
+namespace KvStore.Http.Api;
 
 /// <summary>
 /// The key and options of a value request. The key is in the path, or in <c>key</c> or <c>hex</c>. The options are <c>n r pr w pw

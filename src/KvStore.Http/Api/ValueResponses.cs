@@ -1,13 +1,14 @@
 using System.Globalization;
 using System.Text.Json;
-using KvStore.Commands.Calls;
 using KvStore.Core.Objects;
-using KvStore.Listeners.Keys;
-using KvStore.Listeners.Security;
+using KvStore.Ports.Keys;
+using KvStore.Ports.Security;
+using KvStore.Ports.Web;
+using KvStore.Redis.Commands.Calls;
 using Microsoft.AspNetCore.Http;
 using Microsoft.Net.Http.Headers;
 
-namespace KvStore.Listeners.Http;
+namespace KvStore.Http.Api;
 
 /// <summary>
 /// Builds HTTP responses for values. A single value is the raw body. Siblings return 300 with a list, as JSON or, if the client

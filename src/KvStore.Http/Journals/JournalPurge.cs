@@ -1,9 +1,9 @@
 using KvStore.Core.Identity;
 using KvStore.Core.Journals;
 using KvStore.Core.PartitionLogs;
-using KvStore.Listeners.Keys;
+using KvStore.Ports.Keys;
 
-namespace KvStore.Listeners.Journals;
+namespace KvStore.Http.Journals;
 
 /// <summary>
 /// Erases a persistence id, for a limited time. The progress is stored with the id, so any node can continue a purge.

@@ -4,7 +4,7 @@ using System.Text;
 using KvStore.Core.Identity;
 using KvStore.Core.Journals;
 
-namespace KvStore.Listeners.Journals;
+namespace KvStore.Http.Journals;
 
 /// <summary>The parameters of a request on a journal. An invalid one throws a <see cref="JournalException"/>.</summary>
 /// <param name="given">Returns the text of a parameter, or null.</param>

@@ -7,12 +7,12 @@ using KvStore.Core.Journals;
 using KvStore.Core.PartitionLogs;
 using KvStore.Core.Placement;
 using KvStore.Core.SortedRows;
-using KvStore.Listeners.Keys;
-using KvStore.Listeners.Runtime;
 using KvStore.Node.Accounts;
+using KvStore.Ports.Keys;
+using KvStore.Ports.Runtime;
 using KvStore.Wire;
 
-namespace KvStore.Listeners.Journals;
+namespace KvStore.Http.Journals;
 
 /// <summary>
 /// One request's access to the event journals. Its failures are <see cref="JournalException"/>s. Thread-safe.

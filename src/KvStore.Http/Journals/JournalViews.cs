@@ -3,9 +3,9 @@ using KvStore.Client.Journals;
 using KvStore.Core.Identity;
 using KvStore.Core.Journals;
 using KvStore.Core.SortedRows;
-using KvStore.Listeners.Keys;
+using KvStore.Ports.Keys;
 
-namespace KvStore.Listeners.Journals;
+namespace KvStore.Http.Journals;
 
 /// <summary>The lists that the HTTP API and the console show of event journals, a page at a time. It only reads.</summary>
 internal sealed class JournalViews(JournalSession session, JournalQuery query)

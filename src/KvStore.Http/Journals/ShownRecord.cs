@@ -6,7 +6,7 @@ using System.Text.Unicode;
 using KvStore.Core.Identity;
 using KvStore.Core.Journals;
 
-namespace KvStore.Listeners.Journals;
+namespace KvStore.Http.Journals;
 
 /// <summary>An event or a snapshot as the HTTP API shows it. Its payload is never deserialized into a type.</summary>
 internal sealed partial record ShownRecord(

@@ -1,9 +1,9 @@
-using KvStore.Listeners.Security;
 using KvStore.Node.Accounts;
+using KvStore.Ports.Security;
 using Petabridge.Cmd;
 using Petabridge.Cmd.Host;
 
-namespace KvStore.Listeners.Palettes;
+namespace KvStore.Http.Palettes;
 
 /// <summary>
 /// Connects the console host to the node's accounts and certificate. The host of the Petabridge.Cmd packages has no login and no
@@ -12,8 +12,6 @@ namespace KvStore.Listeners.Palettes;
 internal static class ConsoleAccounts
 {
 #if PETABRIDGE_CMD_PACKAGES
-    public static bool HasTls => false;
-
     public static void Install(PetabridgeCmd console, Authenticator accounts, LoginPort port)
     {
         // There is no login to check.
@@ -33,8 +31,6 @@ internal static class ConsoleAccounts
 
     public static ErroredCommandResponse Error(string message, bool isUnknown) => new(message);
 #else
-    public static bool HasTls => true;
-
     public static void Install(PetabridgeCmd console, Authenticator accounts, LoginPort port) =>
         console.Login = ConsoleSession.LoginAt(accounts, port);
 

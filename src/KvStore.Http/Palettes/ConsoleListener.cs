@@ -1,24 +1,21 @@
 using Akka.Actor;
 using Akka.Configuration;
-using KvStore.Listeners.Keys;
-using KvStore.Listeners.Security;
-using KvStore.Listeners.Settings;
 using KvStore.Node;
 using KvStore.Node.Settings;
+using KvStore.Ports.Keys;
+using KvStore.Ports.Security;
+using KvStore.Ports.Settings;
 using Petabridge.Cmd.Cluster;
 using Petabridge.Cmd.Cluster.Sharding;
 using Petabridge.Cmd.Host;
 using Petabridge.Cmd.Remote;
 
-namespace KvStore.Listeners.Palettes;
+namespace KvStore.Http.Palettes;
 
 /// <summary>Sets up a node's operator console, with the cluster palettes and the node's own.</summary>
 internal static class ConsoleListener
 {
-    /// <summary>The path of the console's settings.</summary>
-    public static string Section => ConsoleSection.Name;
-
-    /// <summary>The defaults of <see cref="Section"/>, for an application that embeds a node.</summary>
+    /// <summary>The defaults of <see cref="ConsoleSettings.Section"/>, for an application that embeds a node.</summary>
     public static Config Defaults => ConsoleSection.DefaultsFrom(ConfigurationFiles.Reference);
 
     /// <summary>
@@ -27,11 +24,6 @@ internal static class ConsoleListener
     /// </summary>
     public static string PasswordOf(Config settings, ListenerSettings listeners) =>
         ConsoleSection.PasswordIn(settings) is { Length: > 0 } own ? own : listeners.Resp.Password;
-
-    /// <summary>Whether the console has a password of its own, in either of the sections that it reads.</summary>
-    public static bool HasPassword(SettingsReader reader) =>
-        !string.IsNullOrEmpty(reader.OfTheRuntime($"{Section}.password"))
-        || !string.IsNullOrEmpty(reader.OfTheRuntime($"{ConsoleSection.Usual}.password"));
 
     /// <summary>
     /// Registers the actor system's palettes. Call it before any peer connects, so that the console sees every association.

@@ -1,7 +1,7 @@
 using System.Collections.Frozen;
 using KvStore.Core.Accounts;
 
-namespace KvStore.Listeners.Palettes;
+namespace KvStore.Http.Palettes;
 
 /// <summary>
 /// What a console command needs. <see cref="KvHandler"/> also checks the bucket and the key of a command that names them.

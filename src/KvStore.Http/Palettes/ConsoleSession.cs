@@ -5,7 +5,7 @@ using KvStore.Node.Accounts;
 using Petabridge.Cmd;
 using Petabridge.Cmd.Host;
 
-namespace KvStore.Listeners.Palettes;
+namespace KvStore.Http.Palettes;
 
 /// <summary>
 /// A console client's login. It applies each command's <see cref="ConsoleRule"/>, and audits administrative changes. Owner: the

@@ -1,12 +1,12 @@
 using Akka.Actor;
-using KvStore.Listeners.Journals;
-using KvStore.Listeners.Keys;
+using KvStore.Http.Journals;
 using KvStore.Node.Actors;
+using KvStore.Ports.Keys;
 using Microsoft.AspNetCore.Http;
 using Petabridge.Cmd;
 using Petabridge.Cmd.Host;
 
-namespace KvStore.Listeners.Palettes;
+namespace KvStore.Http.Palettes;
 
 /// <summary>
 /// Handles the palette <c>journal</c> for one console client. <c>tail</c> reads until the host stops this actor, and each of its

@@ -1,9 +1,9 @@
 using Akka.Actor;
-using KvStore.Listeners.Keys;
+using KvStore.Ports.Keys;
 using Petabridge.Cmd;
 using Petabridge.Cmd.Host;
 
-namespace KvStore.Listeners.Palettes;
+namespace KvStore.Http.Palettes;
 
 /// <summary>The console palette <c>journal</c>. Its arguments have the names of the HTTP API's parameters.</summary>
 internal sealed class JournalPalette(KeySpaces spaces) : CommandPaletteHandler(Commands)

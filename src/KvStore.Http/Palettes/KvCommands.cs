@@ -1,6 +1,6 @@
 using Petabridge.Cmd;
 
-namespace KvStore.Listeners.Palettes;
+namespace KvStore.Http.Palettes;
 
 /// <summary>The commands of the console palette <c>kv</c>, which mirror the HTTP API.</summary>
 internal static class KvCommands

@@ -3,17 +3,17 @@ using Akka.Actor;
 using KvStore.Core.Accounts;
 using KvStore.Core.Identity;
 using KvStore.Core.Placement;
-using KvStore.Listeners.Http;
-using KvStore.Listeners.Keys;
+using KvStore.Http.Api;
 using KvStore.Node;
 using KvStore.Node.Actors;
 using KvStore.Node.Clients;
 using KvStore.Node.RingOwner;
+using KvStore.Ports.Keys;
 using Microsoft.AspNetCore.Http;
 using Petabridge.Cmd;
 using Petabridge.Cmd.Host;
 
-namespace KvStore.Listeners.Palettes;
+namespace KvStore.Http.Palettes;
 
 /// <summary>
 /// Handles the palette <c>kv</c> by formatting the HTTP API's responses as lines. Each console client has its own instance. It

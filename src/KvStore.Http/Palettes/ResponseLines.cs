@@ -1,10 +1,10 @@
 using System.Text.Json;
 using Akka.Actor;
-using KvStore.Listeners.Http;
+using KvStore.Http.Api;
 using Microsoft.AspNetCore.Http;
 using Petabridge.Cmd;
 
-namespace KvStore.Listeners.Palettes;
+namespace KvStore.Http.Palettes;
 
 /// <summary>
 /// Formats an HTTP response for the console: one line per field, and lists as tables. A node's output is thus defined once, and

@@ -3,18 +3,19 @@ using KvStore.Core.Buckets;
 using KvStore.Core.Coordination;
 using KvStore.Core.Identity;
 using KvStore.Core.Placement;
-using KvStore.Listeners.Http;
-using KvStore.Listeners.Runtime;
-using KvStore.Listeners.WebUi.History;
-using KvStore.Listeners.WebUi.Playing;
+using KvStore.Http.Api;
+using KvStore.Http.WebUi.History;
+using KvStore.Http.WebUi.Playing;
 using KvStore.Node;
 using KvStore.Node.Accounts;
 using KvStore.Node.Clocks;
 using KvStore.Node.Health;
+using KvStore.Ports;
+using KvStore.Ports.Runtime;
 using Microsoft.AspNetCore.Http;
 using static KvStore.Wire.ReportProtocol;
 
-namespace KvStore.Listeners.WebUi;
+namespace KvStore.Http.WebUi;
 
 /// <summary>This node's view of the whole cluster in one response, which the web UI polls every second. Thread-safe.</summary>
 internal sealed class ClusterView

@@ -2,11 +2,11 @@ using System.Globalization;
 using KvStore.Core.Accounts;
 using KvStore.Core.Identity;
 using KvStore.Core.Placement;
-using KvStore.Listeners.Http;
-using KvStore.Listeners.Keys;
+using KvStore.Http.Api;
+using KvStore.Ports.Keys;
 using Microsoft.AspNetCore.Http;
 
-namespace KvStore.Listeners.WebUi;
+namespace KvStore.Http.WebUi;
 
 /// <summary>
 /// Searches a bucket for keys that match a pattern and that the account may read. Returns some of them in hexadecimal, with a

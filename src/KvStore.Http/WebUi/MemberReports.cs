@@ -3,7 +3,7 @@ using KvStore.Core.Identity;
 using KvStore.Node;
 using static KvStore.Wire.ReportProtocol;
 
-namespace KvStore.Listeners.WebUi;
+namespace KvStore.Http.WebUi;
 
 /// <summary>Requests the report of a member, which may be this node.</summary>
 internal static class MemberReports

@@ -1,7 +1,7 @@
 using KvStore.Core.Identity;
-using KvStore.Listeners.Runtime;
+using KvStore.Ports.Runtime;
 
-namespace KvStore.Listeners.WebUi;
+namespace KvStore.Http.WebUi;
 
 /// <summary>
 /// Caches each member's latest report for all web UI clients of this node. Thread-safe.

@@ -4,7 +4,7 @@ using KvStore.Core.Placement;
 using KvStore.Core.Sites;
 using KvStore.Node;
 
-namespace KvStore.Listeners.WebUi;
+namespace KvStore.Http.WebUi;
 
 /// <summary>
 /// The sites in a <see cref="ClusterView"/>. The analysis of their loss visits every partition, so it is kept until the ring or

@@ -1,10 +1,10 @@
 using KvStore.Core.Identity;
-using KvStore.Listeners.Http;
+using KvStore.Http.Api;
 using KvStore.Node;
 using Microsoft.AspNetCore.Http;
 using static KvStore.Wire.ReportProtocol;
 
-namespace KvStore.Listeners.WebUi;
+namespace KvStore.Http.WebUi;
 
 /// <summary>Collects the slow logs of the members, on request.</summary>
 internal static class SlowLogView

@@ -1,14 +1,14 @@
 using KvStore.Core.Accounts;
-using KvStore.Listeners.Http;
-using KvStore.Listeners.Keys;
-using KvStore.Listeners.WebUi.Playing;
+using KvStore.Http.Api;
+using KvStore.Http.WebUi.Playing;
 using KvStore.Node;
 using KvStore.Node.Accounts;
+using KvStore.Ports.Keys;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Http;
 using Microsoft.Extensions.DependencyInjection;
 
-namespace KvStore.Listeners.WebUi;
+namespace KvStore.Http.WebUi;
 
 /// <summary>
 /// Serves the web UI at <c>/page/</c> and its private API under <c>/page/api/</c>. For everything else, the web UI is an ordinary

@@ -1,7 +1,7 @@
 using Microsoft.AspNetCore.Http;
 using Microsoft.Net.Http.Headers;
 
-namespace KvStore.Listeners.WebUi;
+namespace KvStore.Http.WebUi;
 
 /// <summary>Serves the files of the Site folder, which are embedded in the assembly unchanged.</summary>
 internal static class WebUiFiles

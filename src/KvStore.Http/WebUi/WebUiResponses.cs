@@ -3,7 +3,7 @@ using System.Text.Json.Serialization;
 using KvStore.Core.Identity;
 using Microsoft.AspNetCore.Http;
 
-namespace KvStore.Listeners.WebUi;
+namespace KvStore.Http.WebUi;
 
 /// <summary>Builds the web UI's JSON responses. Site/types.d.ts declares their types.</summary>
 internal static class WebUiResponses

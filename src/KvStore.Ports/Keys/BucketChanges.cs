@@ -1,9 +1,9 @@
 using Akka.Actor;
 using KvStore.Core.Buckets;
-using KvStore.Listeners.Runtime;
 using KvStore.Node.RingOwner;
+using KvStore.Ports.Runtime;
 
-namespace KvStore.Listeners.Keys;
+namespace KvStore.Ports.Keys;
 
 /// <summary>Sends the listeners' bucket changes to this node's ring owner. Thread-safe.</summary>
 internal sealed class BucketChanges(IActorRef ringOwner, TimeProvider? time = null)

@@ -1,15 +1,14 @@
-using KvStore.Commands;
-using KvStore.Commands.Keys;
-using KvStore.Commands.Strings;
 using KvStore.Core.Calls;
 using KvStore.Core.Causality;
 using KvStore.Core.Identity;
 using KvStore.Core.Objects;
-using KvStore.Listeners.Requests;
 using KvStore.Node.Sending;
+using KvStore.Redis.Commands;
+using KvStore.Redis.Commands.Keys;
+using KvStore.Redis.Commands.Strings;
 using KvStore.Wire;
 
-namespace KvStore.Listeners.Keys;
+namespace KvStore.Ports.Keys;
 
 /// <summary>
 /// Keys in buckets that are not strong. If a key has siblings (concurrent versions), a read returns the latest one and increments

@@ -4,7 +4,7 @@ using KvStore.Core.Journals;
 using KvStore.Core.SortedRows;
 using KvStore.Wire;
 
-namespace KvStore.Listeners.Keys;
+namespace KvStore.Ports.Keys;
 
 /// <summary>Inspects the event journal that a restore would find in a bucket. Thread-safe.</summary>
 internal sealed class ExistingJournals(KeySpaces spaces)

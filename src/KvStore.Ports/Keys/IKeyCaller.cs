@@ -1,7 +1,7 @@
-using KvStore.Commands;
-using KvStore.Listeners.Requests;
+using KvStore.Ports.Requests;
+using KvStore.Redis.Commands;
 
-namespace KvStore.Listeners.Keys;
+namespace KvStore.Ports.Keys;
 
 /// <summary>Receives the result of a command on one key. One method is called, once, on any thread.</summary>
 internal interface IKeyCaller

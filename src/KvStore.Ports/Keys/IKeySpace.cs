@@ -1,7 +1,7 @@
-using KvStore.Commands;
 using KvStore.Core.Identity;
+using KvStore.Redis.Commands;
 
-namespace KvStore.Listeners.Keys;
+namespace KvStore.Ports.Keys;
 
 /// <summary>
 /// The keys of one kind of bucket, for listeners without causal contexts: one value per key. A command's semantics are defined

@@ -2,10 +2,10 @@ using Akka.Actor;
 using KvStore.Core.Counting;
 using KvStore.Core.Identity;
 using KvStore.Core.Placement;
-using KvStore.Listeners.Runtime;
 using KvStore.Node.Counting;
+using KvStore.Ports.Runtime;
 
-namespace KvStore.Listeners.Keys;
+namespace KvStore.Ports.Keys;
 
 /// <summary>
 /// Counts the keys of buckets for the listeners. A round queries every partition, so all requests that arrive during a round

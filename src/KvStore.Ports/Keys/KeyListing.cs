@@ -4,7 +4,7 @@ using KvStore.Core.Objects;
 using KvStore.Core.Placement;
 using KvStore.Wire;
 
-namespace KvStore.Listeners.Keys;
+namespace KvStore.Ports.Keys;
 
 /// <summary>
 /// Lists a bucket's keys page by page, across all partitions. A key on which the replicas disagree is read, so each key is listed

@@ -1,9 +1,9 @@
-using KvStore.Commands;
-using KvStore.Listeners.Requests;
 using KvStore.Node.Sending;
+using KvStore.Ports.Requests;
+using KvStore.Redis.Commands;
 using KvStore.Wire;
 
-namespace KvStore.Listeners.Keys;
+namespace KvStore.Ports.Keys;
 
 /// <summary>The request that a command on one key needs. It converts the coordinator's reply for the caller.</summary>
 internal abstract class KeyRequest(IKeyCaller caller) : PortRequest

@@ -2,14 +2,15 @@ using KvStore.Core.Buckets;
 using KvStore.Core.Causality;
 using KvStore.Core.Identity;
 using KvStore.Core.Placement;
-using KvStore.Listeners.Runtime;
 using KvStore.Node;
 using KvStore.Node.Clocks;
 using KvStore.Node.Disk;
 using KvStore.Node.Latches;
+using KvStore.Ports.Runtime;
+using KvStore.Ports.Transactions;
 using KvStore.Transport.Loop;
 
-namespace KvStore.Listeners.Keys;
+namespace KvStore.Ports.Keys;
 
 /// <summary>Selects the key space for a bucket's policy, according to the current ring. Thread-safe.</summary>
 internal sealed class KeySpaces(KeyValueGateway gateway, BucketChanges changes, Func<Ring> ring, ListenerMetrics metrics)

@@ -1,13 +1,13 @@
-using KvStore.Commands;
-using KvStore.Commands.Calls;
-using KvStore.Commands.Strings;
 using KvStore.Core.Calls;
 using KvStore.Core.Identity;
 using KvStore.Core.Objects;
 using KvStore.Core.Placement;
+using KvStore.Redis.Commands;
+using KvStore.Redis.Commands.Calls;
+using KvStore.Redis.Commands.Strings;
 using KvStore.Wire;
 
-namespace KvStore.Listeners.Keys;
+namespace KvStore.Ports.Keys;
 
 /// <summary>
 /// HTTP operations that run on a key's leader, which serializes them: increments, and conditional writes outside strong buckets.

@@ -1,7 +1,7 @@
-using KvStore.Commands.Calls;
 using KvStore.Core.Objects;
+using KvStore.Redis.Commands.Calls;
 
-namespace KvStore.Listeners.Keys;
+namespace KvStore.Ports.Keys;
 
 /// <summary>
 /// An error for a client: what happened, whether anything changed, and what to do. Codes: <c>BUSY</c> and <c>TRYAGAIN</c> mean

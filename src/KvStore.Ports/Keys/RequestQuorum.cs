@@ -1,7 +1,7 @@
 using KvStore.Core.Buckets;
 using KvStore.Core.Coordination;
 
-namespace KvStore.Listeners.Keys;
+namespace KvStore.Ports.Keys;
 
 /// <summary>Per-request overrides of a bucket's quorum.</summary>
 internal static class RequestQuorum

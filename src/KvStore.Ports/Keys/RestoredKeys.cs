@@ -1,12 +1,12 @@
 using System.Collections.Concurrent;
-using KvStore.Commands;
 using KvStore.Core.Buckets;
 using KvStore.Core.Calls;
 using KvStore.Core.Identity;
 using KvStore.Core.SortedRows;
+using KvStore.Redis.Commands;
 using KvStore.Wire;
 
-namespace KvStore.Listeners.Keys;
+namespace KvStore.Ports.Keys;
 
 #pragma warning disable RS0030 // Parallel only limits the requests in flight.
 

@@ -2,9 +2,9 @@ using KvStore.Core.Buckets;
 using KvStore.Core.Identity;
 using KvStore.Core.Objects;
 using KvStore.Core.Placement;
-using KvStore.Listeners.Runtime;
+using KvStore.Ports.Runtime;
 
-namespace KvStore.Listeners.Keys;
+namespace KvStore.Ports.Keys;
 
 /// <summary>
 /// Serves the small pages of SCAN from large pages of the replicas. A program may pass a whole page to one command, so pages must

@@ -1,10 +1,10 @@
-using KvStore.Commands;
-using KvStore.Commands.Transactions;
 using KvStore.Core.Identity;
 using KvStore.Core.Placement;
 using KvStore.Core.RollingUpgrade;
+using KvStore.Redis.Commands;
+using KvStore.Redis.Commands.Transactions;
 
-namespace KvStore.Listeners.Keys;
+namespace KvStore.Ports.Keys;
 
 /// <summary>Sends consecutive commands on one key to its leader as a <see cref="CommandSequence"/>. Thread-safe.</summary>
 internal sealed class SequenceRunner(KeyValueGateway gateway, Func<Ring> ring)

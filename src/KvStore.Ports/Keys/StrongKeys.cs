@@ -1,9 +1,9 @@
-using KvStore.Commands;
 using KvStore.Core.Identity;
 using KvStore.Core.StrongCalls;
+using KvStore.Redis.Commands;
 using KvStore.Wire;
 
-namespace KvStore.Listeners.Keys;
+namespace KvStore.Ports.Keys;
 
 /// <summary>Keys in strong buckets. Each operation is linearizable, or reports that it may not have taken effect.</summary>
 internal sealed class StrongKeys(KeyValueGateway gateway) : IKeySpace

@@ -2,7 +2,7 @@ using KvStore.Core.Buckets;
 using KvStore.Core.Coordination;
 using KvStore.Core.StrongCalls;
 
-namespace KvStore.Listeners.Keys;
+namespace KvStore.Ports.Keys;
 
 /// <summary>The options of a versioned read or write, independent of the client's protocol.</summary>
 /// <param name="Bucket">The bucket's definition in the ring.</param>

@@ -6,7 +6,7 @@ using KvStore.Core.Replication;
 using KvStore.Core.StrongCalls;
 using KvStore.Wire;
 
-namespace KvStore.Listeners.Keys;
+namespace KvStore.Ports.Keys;
 
 /// <summary>
 /// Versioned access to keys in any bucket: all siblings and their context, or a strong key's value and version. Thread-safe.

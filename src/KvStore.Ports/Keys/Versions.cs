@@ -1,6 +1,6 @@
 using KvStore.Core.Calls;
 
-namespace KvStore.Listeners.Keys;
+namespace KvStore.Ports.Keys;
 
 /// <summary>The state of a key as returned by a read or a write.</summary>
 /// <param name="Values">The values read; at most one for a strong key. Empty after a write to any other key.</param>

@@ -7,7 +7,7 @@ using KvStore.Node.Routing;
 using KvStore.Node.Sending;
 using KvStore.Wire;
 
-namespace KvStore.Listeners.Requests;
+namespace KvStore.Ports.Requests;
 
 /// <summary>
 /// A listener's request. A large one waits for its <see cref="PortTicket"/> before it is sent. One whose reply is too large

@@ -1,13 +1,13 @@
 using Akka.Actor;
 using KvStore.Core.Identity;
 using KvStore.Core.Routing;
-using KvStore.Listeners.Runtime;
 using KvStore.Node.Memory;
 using KvStore.Node.Sending;
+using KvStore.Ports.Runtime;
 using KvStore.Transport.Loop;
 using KvStore.Wire;
 
-namespace KvStore.Listeners.Requests;
+namespace KvStore.Ports.Requests;
 
 /// <summary>Numbers the listeners' commands, and starts each <see cref="PortRequest"/>. Thread-safe.</summary>
 internal sealed class PortSender

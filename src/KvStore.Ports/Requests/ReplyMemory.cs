@@ -1,9 +1,9 @@
 using KvStore.Core.Routing;
-using KvStore.Listeners.Keys;
-using KvStore.Listeners.Runtime;
 using KvStore.Node.Memory;
+using KvStore.Ports.Keys;
+using KvStore.Ports.Runtime;
 
-namespace KvStore.Listeners.Requests;
+namespace KvStore.Ports.Requests;
 
 /// <summary>Reserves the large replies of one Redis command or HTTP request before they are produced. Thread-safe.</summary>
 internal abstract class ReplyMemory : IReplyMemory

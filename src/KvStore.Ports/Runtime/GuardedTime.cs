@@ -1,6 +1,6 @@
 using KvStore.Node.Actors;
 
-namespace KvStore.Listeners.Runtime;
+namespace KvStore.Ports.Runtime;
 
 /// <summary>The machine's clocks, with timers that report the exceptions of their callbacks. Thread-safe.</summary>
 internal sealed class GuardedTime(PortFailures failures) : TimeProvider

@@ -1,6 +1,6 @@
 using KvStore.Node.Actors;
 
-namespace KvStore.Listeners.Runtime;
+namespace KvStore.Ports.Runtime;
 
 /// <summary>
 /// The listeners' only source of time and of random numbers that need not be secret. The simulator replaces it. It is not the

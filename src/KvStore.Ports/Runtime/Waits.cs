@@ -1,7 +1,7 @@
 using System.Runtime.CompilerServices;
 using Akka.Actor;
 
-namespace KvStore.Listeners.Runtime;
+namespace KvStore.Ports.Runtime;
 
 /// <summary>The forms of waiting that a simulation can replay.</summary>
 internal static class Waits

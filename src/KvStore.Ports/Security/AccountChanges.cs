@@ -2,7 +2,7 @@ using Akka.Actor;
 using KvStore.Core.Accounts;
 using KvStore.Node.RingOwner;
 
-namespace KvStore.Listeners.Security;
+namespace KvStore.Ports.Security;
 
 /// <summary>Sends the listeners' account changes to this node's ring owner. Thread-safe.</summary>
 internal sealed class AccountChanges(IActorRef ringOwner)

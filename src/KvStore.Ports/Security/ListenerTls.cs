@@ -1,16 +1,16 @@
 using System.Net.Security;
 using System.Security.Cryptography.X509Certificates;
 using Akka.Event;
-using KvStore.Listeners.Settings;
 using KvStore.Node.Accounts;
 using KvStore.Node.Settings;
+using KvStore.Ports.Settings;
 using KvStore.Transport.Tls;
 using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Hosting;
 using Microsoft.AspNetCore.Server.Kestrel.Core;
 using Microsoft.AspNetCore.Server.Kestrel.Https;
 
-namespace KvStore.Listeners.Security;
+namespace KvStore.Ports.Security;
 
 /// <summary>
 /// The TLS handshake of the listeners. It reloads changed certificate files, and closes the connections of client certificates

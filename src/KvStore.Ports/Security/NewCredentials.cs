@@ -1,9 +1,9 @@
 using System.Security.Cryptography;
 using KvStore.Core.Accounts;
-using KvStore.Listeners.Runtime;
 using KvStore.Node.Accounts;
+using KvStore.Ports.Runtime;
 
-namespace KvStore.Listeners.Security;
+namespace KvStore.Ports.Security;
 
 #pragma warning disable RS0030 // Secrets must be unpredictable.
 

@@ -1,6 +1,6 @@
 using KvStore.Node.Settings;
 
-namespace KvStore.Listeners.Settings;
+namespace KvStore.Ports.Settings;
 
 /// <summary>The origins of the web pages that may use a port. Only an origin's port can be a wildcard. Immutable.</summary>
 internal sealed class AllowedOrigins

@@ -1,6 +1,6 @@
 using System.Net;
 
-namespace KvStore.Listeners.Settings;
+namespace KvStore.Ports.Settings;
 
 /// <summary>Section <c>kv-store.listeners.dynamodb</c>.</summary>
 /// <param name="Endpoint">The address to bind.</param>

@@ -2,12 +2,11 @@ using System.Globalization;
 using System.Net;
 using KvStore.Core.Accounts;
 using KvStore.Core.Identity;
-using KvStore.Listeners.Palettes;
 using KvStore.Node.Accounts;
 using KvStore.Node.Settings;
 using KvStore.Transport;
 
-namespace KvStore.Listeners.Settings;
+namespace KvStore.Ports.Settings;
 
 /// <summary>
 /// Section <c>kv-store.listeners</c>: the listeners for clients.
@@ -68,7 +67,7 @@ internal sealed record ListenerSettings(RespListenerSettings Resp, HttpListenerS
         };
         var isInsecure = reader.Flag(Escape);
         var hasConsole = reader.Flag($"{Section}.console.enabled");
-        var hasPassword = resp.Password.Length + http.Password.Length > 0 || (hasConsole && ConsoleListener.HasPassword(reader));
+        var hasPassword = resp.Password.Length + http.Password.Length > 0 || (hasConsole && ConsoleSettings.HasPassword(reader));
         var dynamoDb = ReadDynamoDb(reader, hasPassword, isInsecure);
         List<(string Section, IPEndPoint Endpoint, string? UnsetSecret)> listeners =
         [
@@ -89,9 +88,9 @@ internal sealed record ListenerSettings(RespListenerSettings Resp, HttpListenerS
                     $"{endpoint.Address} is not loopback, and this port has {missing}. Set that, or use 127.0.0.1 or ::1. "
                     + $"If a firewall or a private network keeps others out, you can set {Escape} = on");
         }
-        var console = hasConsole ? Endpoint(reader, ConsoleListener.Section) : null;
+        var console = hasConsole ? Endpoint(reader, ConsoleSettings.Section) : null;
         var isConsoleOutside = console is not null && !IPAddress.IsLoopback(console.Address);
-        if (isConsoleOutside && isInsecure) exposed.Add($"{ConsoleListener.Section} ({console}): no TLS is required");
+        if (isConsoleOutside && isInsecure) exposed.Add($"{ConsoleSettings.Section} ({console}): no TLS is required");
         else if (isConsoleOutside) CheckConsole(reader, console!.Address, resp.Password);
         List<(string, IPEndPoint)> ports = [.. listeners.Select(listener => ($"{listener.Section}.port", listener.Endpoint))];
         if (resp.Cluster is { } cluster) ports.Add(($"{respListener}.cluster.port", cluster));
@@ -115,7 +114,7 @@ internal sealed record ListenerSettings(RespListenerSettings Resp, HttpListenerS
 
     public LoginPort HttpLogin() => LoginAt("http", $"{Section}.http", Http.Password, HasPassword);
 
-    public LoginPort ConsoleLogin(string password) => LoginAt("console", ConsoleListener.Section, password, ConsoleNeedsLogin);
+    public LoginPort ConsoleLogin(string password) => LoginAt("console", ConsoleSettings.Section, password, ConsoleNeedsLogin);
 
     private static LoginPort LoginAt(string name, string section, string password, bool needsLogin) =>
         new(name, password, admitsAnonymous: !needsLogin)
@@ -129,14 +128,14 @@ internal sealed record ListenerSettings(RespListenerSettings Resp, HttpListenerS
     /// <summary>Rejects a console outside loopback that lacks TLS or a password. It checks no client certificates.</summary>
     private static void CheckConsole(SettingsReader reader, IPAddress address, string redisPassword)
     {
-        var hasPassword = redisPassword.Length > 0 || reader.Password($"{ConsoleListener.Section}.password").Length > 0;
+        var hasPassword = redisPassword.Length > 0 || reader.Password($"{ConsoleSettings.Section}.password").Length > 0;
         var needsLogin = hasPassword || NodeSettings.ReadDefaultAccount(reader) == DefaultAccountMode.Off;
-        var missing = !ConsoleAccounts.HasTls ? "no TLS in a build with the packages of Petabridge.Cmd"
+        var missing = !ConsoleSettings.HasTls ? "no TLS in a build with the packages of Petabridge.Cmd"
             : !TlsSettings.IsWanted(reader) ? "no TLS (kv-store.tls.certificate, key and ca)"
-            : !needsLogin ? $"no password ({ConsoleListener.Section}.password, or kv-store.accounts.default = off)"
+            : !needsLogin ? $"no password ({ConsoleSettings.Section}.password, or kv-store.accounts.default = off)"
             : null;
         if (missing is null) return;
-        reader.Mistake($"{ConsoleListener.Section}.host",
+        reader.Mistake($"{ConsoleSettings.Section}.host",
             $"{address} is not loopback, and the console has {missing}. Change that, or use 127.0.0.1 or ::1. "
             + $"If a firewall or a private network keeps others out, you can set {Escape} = on");
     }

@@ -4,7 +4,7 @@ using System.Net;
 using System.Text.RegularExpressions;
 using KvStore.Core.Gossip;
 
-namespace KvStore.Listeners.Settings;
+namespace KvStore.Ports.Settings;
 
 /// <summary>
 /// The address at which external clients reach a listener. <c>public-address</c> sets it to HOST or HOST:PORT when the address or

@@ -1,10 +1,10 @@
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
-using KvStore.Listeners.Runtime;
 using KvStore.Node.Settings;
+using KvStore.Ports.Runtime;
 using KvStore.Transport.Tls;
 
-namespace KvStore.Listeners.Settings;
+namespace KvStore.Ports.Settings;
 
 /// <summary>
 /// Section <c>kv-store.tls</c>: this node's identity and the authorities that it trusts. The files are read and validated here,

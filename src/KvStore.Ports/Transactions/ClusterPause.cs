@@ -1,13 +1,13 @@
 using System.Collections.Immutable;
 using Akka.Actor;
-using KvStore.Commands;
 using KvStore.Core.Identity;
 using KvStore.Core.Placement;
 using KvStore.Core.RollingUpgrade;
-using KvStore.Listeners.Runtime;
+using KvStore.Ports.Runtime;
+using KvStore.Redis.Commands;
 using static KvStore.Wire.PauseProtocol;
 
-namespace KvStore.Listeners.Keys;
+namespace KvStore.Ports.Transactions;
 
 /// <summary>
 /// One script's pause of writes at all reachable nodes. Each method returns whether the pause has been in force at all of them

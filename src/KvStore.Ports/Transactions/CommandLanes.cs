@@ -1,7 +1,8 @@
-using KvStore.Commands;
 using KvStore.Core.Identity;
+using KvStore.Ports.Keys;
+using KvStore.Redis.Commands;
 
-namespace KvStore.Listeners.Keys;
+namespace KvStore.Ports.Transactions;
 
 /// <summary>
 /// Queues this node's commands across partitions. Those that declare a common key share a <em>lane</em>, which runs all that are

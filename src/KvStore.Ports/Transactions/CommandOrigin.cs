@@ -1,6 +1,6 @@
 using KvStore.Core.Identity;
 
-namespace KvStore.Listeners.Keys;
+namespace KvStore.Ports.Transactions;
 
 /// <summary>
 /// What a Redis connection and <see cref="MultiKeyRunner"/> tell each other about one command. The connection reads the results

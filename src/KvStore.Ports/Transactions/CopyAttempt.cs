@@ -1,17 +1,18 @@
-using KvStore.Commands;
-using KvStore.Commands.Codecs;
-using KvStore.Commands.Copies;
 using KvStore.Core.Calls;
 using KvStore.Core.Identity;
 using KvStore.Core.Transactions;
-using KvStore.Listeners.Requests;
-using KvStore.Listeners.Runtime;
 using KvStore.Node.Calls;
 using KvStore.Node.Memory;
 using KvStore.Node.Overload;
+using KvStore.Ports.Keys;
+using KvStore.Ports.Requests;
+using KvStore.Ports.Runtime;
+using KvStore.Redis.Commands;
+using KvStore.Redis.Commands.Codecs;
+using KvStore.Redis.Commands.Copies;
 using KvStore.Wire;
 
-namespace KvStore.Listeners.Keys;
+namespace KvStore.Ports.Transactions;
 
 /// <summary>
 /// Executes the steps of one <see cref="CopyEvaluation"/> in one transaction. Disposing of it releases its keys.

@@ -1,7 +1,7 @@
 using System.Collections.Concurrent;
 using KvStore.Core.Identity;
 
-namespace KvStore.Listeners.Keys;
+namespace KvStore.Ports.Transactions;
 
 /// <summary>
 /// Lets the scripts of several nodes take turns on one structure, such as a job queue. Its <em>gate</em> is the key that is the

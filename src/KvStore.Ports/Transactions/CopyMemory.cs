@@ -1,8 +1,9 @@
-using KvStore.Listeners.Requests;
 using KvStore.Node.Memory;
 using KvStore.Node.Overload;
+using KvStore.Ports.Keys;
+using KvStore.Ports.Requests;
 
-namespace KvStore.Listeners.Keys;
+namespace KvStore.Ports.Transactions;
 
 /// <summary>
 /// The memory of one attempt across partitions: its copies, its changes and its steps' replies. One caller at a time.

@@ -1,15 +1,16 @@
-using KvStore.Commands;
-using KvStore.Commands.Copies;
-using KvStore.Commands.Objects;
-using KvStore.Commands.Transactions;
 using KvStore.Core.Buckets;
 using KvStore.Core.Calls;
 using KvStore.Core.Identity;
 using KvStore.Core.Placement;
 using KvStore.Core.RollingUpgrade;
 using KvStore.Node.PubSub;
+using KvStore.Ports.Keys;
+using KvStore.Redis.Commands;
+using KvStore.Redis.Commands.Copies;
+using KvStore.Redis.Commands.Objects;
+using KvStore.Redis.Commands.Transactions;
 
-namespace KvStore.Listeners.Keys;
+namespace KvStore.Ports.Transactions;
 
 /// <summary>
 /// Runs a group of commands across partitions as one transaction. The first attempt reserves at most a gate until it commits.

@@ -1,6 +1,7 @@
-using KvStore.Commands;
+using KvStore.Ports.Keys;
+using KvStore.Redis.Commands;
 
-namespace KvStore.Listeners.Keys;
+namespace KvStore.Ports.Transactions;
 
 /// <summary>Runs the waiting commands of a lane of <see cref="CommandLanes"/> as one transaction.</summary>
 internal interface ILaneRunner

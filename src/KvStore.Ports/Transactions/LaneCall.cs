@@ -1,9 +1,10 @@
-using KvStore.Commands;
-using KvStore.Commands.Transactions;
 using KvStore.Core.Buckets;
-using KvStore.Listeners.Requests;
+using KvStore.Ports.Keys;
+using KvStore.Ports.Requests;
+using KvStore.Redis.Commands;
+using KvStore.Redis.Commands.Transactions;
 
-namespace KvStore.Listeners.Keys;
+namespace KvStore.Ports.Transactions;
 
 /// <summary>A command on keys of several partitions, from its arrival until its reply. Owned by its lane.</summary>
 internal sealed class LaneCall(

@@ -1,14 +1,15 @@
 using System.Text;
-using KvStore.Commands.Codecs;
-using KvStore.Commands.Copies;
 using KvStore.Core.Buckets;
 using KvStore.Core.Identity;
 using KvStore.Core.Placement;
 using KvStore.Core.Transactions;
-using KvStore.Listeners.Requests;
-using KvStore.Listeners.Runtime;
+using KvStore.Ports.Keys;
+using KvStore.Ports.Requests;
+using KvStore.Ports.Runtime;
+using KvStore.Redis.Commands.Codecs;
+using KvStore.Redis.Commands.Copies;
 
-namespace KvStore.Listeners.Keys;
+namespace KvStore.Ports.Transactions;
 
 /// <summary>
 /// Keeps the listings of one script true until it commits. The script holds its bucket's listing lock, and pauses the writes that

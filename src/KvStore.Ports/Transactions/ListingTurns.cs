@@ -1,8 +1,9 @@
 using KvStore.Core.Buckets;
 using KvStore.Core.Placement;
-using KvStore.Listeners.Runtime;
+using KvStore.Ports.Keys;
+using KvStore.Ports.Runtime;
 
-namespace KvStore.Listeners.Keys;
+namespace KvStore.Ports.Transactions;
 
 /// <summary>The successive turns of one script that lists keys. Disposing of it ends the present one. One owner.</summary>
 internal sealed class ListingTurns(KeyValueGateway gateway, Func<Ring> ring) : IDisposable

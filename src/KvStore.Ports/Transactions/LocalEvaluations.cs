@@ -1,8 +1,8 @@
 using KvStore.Core.Overload;
-using KvStore.Listeners.Runtime;
 using KvStore.Node.Overload;
+using KvStore.Ports.Runtime;
 
-namespace KvStore.Listeners.Keys;
+namespace KvStore.Ports.Transactions;
 
 /// <summary>
 /// Paces the scripts without keys, which run at their port. While evaluations are costly, they run one at a time with a pause in

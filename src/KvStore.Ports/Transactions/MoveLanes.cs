@@ -1,15 +1,16 @@
-using KvStore.Commands;
-using KvStore.Commands.Codecs;
-using KvStore.Commands.Transactions;
 using KvStore.Core.Buckets;
 using KvStore.Core.Elections;
 using KvStore.Core.Identity;
 using KvStore.Core.Placement;
 using KvStore.Core.Transactions;
-using KvStore.Listeners.Requests;
-using KvStore.Listeners.Runtime;
+using KvStore.Ports.Keys;
+using KvStore.Ports.Requests;
+using KvStore.Ports.Runtime;
+using KvStore.Redis.Commands;
+using KvStore.Redis.Commands.Codecs;
+using KvStore.Redis.Commands.Transactions;
 
-namespace KvStore.Listeners.Keys;
+namespace KvStore.Ports.Transactions;
 
 /// <summary>
 /// Commits moves within one partition through a log. As an ordinary command, a move with an unknown outcome could be on one

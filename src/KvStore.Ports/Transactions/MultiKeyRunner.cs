@@ -1,18 +1,19 @@
-using KvStore.Commands;
-using KvStore.Commands.Codecs;
-using KvStore.Commands.Copies;
-using KvStore.Commands.Transactions;
 using KvStore.Core.Buckets;
 using KvStore.Core.Calls;
 using KvStore.Core.Identity;
 using KvStore.Core.Placement;
-using KvStore.Listeners.Requests;
 using KvStore.Node.Calls;
 using KvStore.Node.Overload;
 using KvStore.Node.PubSub;
 using KvStore.Node.Transactions;
+using KvStore.Ports.Keys;
+using KvStore.Ports.Requests;
+using KvStore.Redis.Commands;
+using KvStore.Redis.Commands.Codecs;
+using KvStore.Redis.Commands.Copies;
+using KvStore.Redis.Commands.Transactions;
 
-namespace KvStore.Listeners.Keys;
+namespace KvStore.Ports.Transactions;
 
 /// <summary>
 /// Runs a command atomically on all its keys: on their common leader, as one part for each partition, or on copies of the keys

@@ -1,19 +1,20 @@
 using System.Collections.Immutable;
 using Akka.Actor;
-using KvStore.Commands.Codecs;
-using KvStore.Commands.Copies;
 using KvStore.Core.Calls;
 using KvStore.Core.Identity;
 using KvStore.Core.Transactions;
-using KvStore.Listeners.Requests;
-using KvStore.Listeners.Runtime;
 using KvStore.Node.Actors;
 using KvStore.Node.Calls;
 using KvStore.Node.Overload;
 using KvStore.Node.Transactions;
+using KvStore.Ports.Keys;
+using KvStore.Ports.Requests;
+using KvStore.Ports.Runtime;
+using KvStore.Redis.Commands.Codecs;
+using KvStore.Redis.Commands.Copies;
 using KvStore.Wire;
 
-namespace KvStore.Listeners.Keys;
+namespace KvStore.Ports.Transactions;
 
 /// <summary>
 /// A listener's handle on one transaction across partitions, which this node coordinates. It serves one call at a time. Any

@@ -1,11 +1,12 @@
-using KvStore.Commands;
-using KvStore.Commands.Codecs;
 using KvStore.Core.Calls;
 using KvStore.Core.Identity;
 using KvStore.Core.Transactions;
+using KvStore.Ports.Keys;
+using KvStore.Redis.Commands;
+using KvStore.Redis.Commands.Codecs;
 using KvStore.Wire;
 
-namespace KvStore.Listeners.Keys;
+namespace KvStore.Ports.Transactions;
 
 /// <summary>The result of a call on a transaction across partitions. Exactly one property is set. Immutable.</summary>
 internal sealed record PartReplies

@@ -1,13 +1,14 @@
-using KvStore.Commands;
-using KvStore.Commands.Codecs;
-using KvStore.Commands.Transactions;
 using KvStore.Core.Buckets;
 using KvStore.Core.Calls;
 using KvStore.Core.Identity;
 using KvStore.Core.Placement;
-using KvStore.Listeners.Requests;
+using KvStore.Ports.Keys;
+using KvStore.Ports.Requests;
+using KvStore.Redis.Commands;
+using KvStore.Redis.Commands.Codecs;
+using KvStore.Redis.Commands.Transactions;
 
-namespace KvStore.Listeners.Keys;
+namespace KvStore.Ports.Transactions;
 
 /// <summary>
 /// Runs a group of commands such as MSET, DEL and EXISTS as one transaction at the leaders of their keys. No stored value is

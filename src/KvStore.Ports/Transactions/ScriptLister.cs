@@ -1,8 +1,9 @@
-using KvStore.Commands.Copies;
 using KvStore.Core.Identity;
 using KvStore.Core.Placement;
+using KvStore.Ports.Keys;
+using KvStore.Redis.Commands.Copies;
 
-namespace KvStore.Listeners.Keys;
+namespace KvStore.Ports.Transactions;
 
 /// <summary>Makes the listings that a script has missed, as KEYS and SCAN do outside a script. One caller at a time.</summary>
 internal sealed class ScriptLister(KeyListing listing, LaneCall call, KeyListings listings)

@@ -1,8 +1,9 @@
 using KvStore.Core.Identity;
-using KvStore.Listeners.Runtime;
 using KvStore.Node.Pauses;
+using KvStore.Ports.Keys;
+using KvStore.Ports.Runtime;
 
-namespace KvStore.Listeners.Keys;
+namespace KvStore.Ports.Transactions;
 
 /// <summary>
 /// Takes one transaction through the node's <see cref="WriteGate"/>, before its first reservation. It then holds no key while it

@@ -1,7 +1,7 @@
 using System.Net.Http.Headers;
 using System.Text;
 
-namespace KvStore.Listeners.Http;
+namespace KvStore.Ports.Web;
 
 /// <summary>The credentials of Basic authentication (RFC 7617), which browsers, curl and Prometheus support.</summary>
 internal sealed class BasicCredentials(string user, ReadOnlyMemory<byte> password)

@@ -5,7 +5,7 @@ using KvStore.Node.Accounts;
 using Microsoft.AspNetCore.Connections.Features;
 using Microsoft.AspNetCore.Http;
 
-namespace KvStore.Listeners.Http;
+namespace KvStore.Ports.Web;
 
 /// <summary>
 /// Logs in HTTP requests: with Basic credentials if they have any, otherwise with the connection's certificate or as

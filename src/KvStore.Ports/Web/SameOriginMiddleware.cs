@@ -1,8 +1,8 @@
 using System.Net;
-using KvStore.Listeners.Settings;
+using KvStore.Ports.Settings;
 using Microsoft.AspNetCore.Http;
 
-namespace KvStore.Listeners.Http;
+namespace KvStore.Ports.Web;
 
 /// <summary>
 /// Stops web pages on other sites from using a visitor's browser to read data or change the ring.
@@ -35,8 +35,12 @@ internal sealed class SameOriginMiddleware(bool isLoopback, string? publicName, 
     /// <summary>The other sites that may use the listener; null if it has no such setting.</summary>
     public AllowedOrigins? Origins { get; init; }
 
+    /// <summary>Whether the path is that of a health check. <c>OPTIONS *</c> has no path.</summary>
+    public static bool IsAboutHealth(PathString path) =>
+        !path.HasValue || path == "/" || path.StartsWithSegments("/health", StringComparison.Ordinal);
+
     public Task Check(HttpContext context, RequestDelegate next) =>
-        WhyRefused(context.Request, AccessMiddleware.IsAboutHealth(context.Request.Path)) is { } reason
+        WhyRefused(context.Request, IsAboutHealth(context.Request.Path)) is { } reason
             ? Refuse(context, reason)
             : next(context);
 

@@ -1,9 +1,9 @@
-using KvStore.Listeners.Keys;
-using KvStore.Listeners.Runtime;
 using KvStore.Node.Memory;
+using KvStore.Ports.Keys;
+using KvStore.Ports.Runtime;
 using Microsoft.AspNetCore.Http;
 
-namespace KvStore.Listeners.Http;
+namespace KvStore.Ports.Web;
 
 /// <summary>
 /// Reads a request body as a value, regardless of its content type.

@@ -1,11 +1,11 @@
-using KvStore.Commands.Codecs;
-using KvStore.Commands.Copies;
-using KvStore.Commands.Scripts;
-using KvStore.Commands.Transactions;
 using KvStore.Core.Accounts;
 using KvStore.Core.Identity;
+using KvStore.Redis.Commands.Codecs;
+using KvStore.Redis.Commands.Copies;
+using KvStore.Redis.Commands.Scripts;
+using KvStore.Redis.Commands.Transactions;
 
-namespace KvStore.Commands.Accounts;
+namespace KvStore.Redis.Commands.Accounts;
 
 /// <summary>
 /// Applies an account's rights to commands. The origin checks the keys that a command names, and then attaches the rights to a

@@ -1,8 +1,8 @@
 using System.Text;
-using KvStore.Commands.Scripts;
 using KvStore.Core.Accounts;
+using KvStore.Redis.Commands.Scripts;
 
-namespace KvStore.Commands.Accounts;
+namespace KvStore.Redis.Commands.Accounts;
 
 /// <summary>
 /// A script or SORT together with the rights of its caller: <c>KV.AS role keys channels name argument...</c>. Only the leader

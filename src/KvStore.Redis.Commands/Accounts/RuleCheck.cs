@@ -1,15 +1,15 @@
 using System.Text;
-using KvStore.Commands.Calls;
-using KvStore.Commands.Copies;
-using KvStore.Commands.Expiries;
-using KvStore.Commands.Objects;
-using KvStore.Commands.Streams;
-using KvStore.Commands.Strings;
-using KvStore.Commands.Transactions;
 using KvStore.Core.Accounts;
 using KvStore.Core.Identity;
+using KvStore.Redis.Commands.Calls;
+using KvStore.Redis.Commands.Copies;
+using KvStore.Redis.Commands.Expiries;
+using KvStore.Redis.Commands.Objects;
+using KvStore.Redis.Commands.Streams;
+using KvStore.Redis.Commands.Strings;
+using KvStore.Redis.Commands.Transactions;
 
-namespace KvStore.Commands.Accounts;
+namespace KvStore.Redis.Commands.Accounts;
 
 /// <summary>
 /// Checks a command on keys for an account that has rules for commands.

@@ -1,11 +1,11 @@
 using System.Globalization;
 using System.Numerics;
 using System.Text;
-using KvStore.Commands.Dumps;
-using KvStore.Commands.Numbers;
-using KvStore.Commands.Objects;
+using KvStore.Redis.Commands.Dumps;
+using KvStore.Redis.Commands.Numbers;
+using KvStore.Redis.Commands.Objects;
 
-namespace KvStore.Commands.Arrays;
+namespace KvStore.Redis.Commands.Arrays;
 
 /// <summary>AROP. Like Redis, it calculates with long doubles, and skips the elements that are not numbers.</summary>
 internal static class ArrayAggregate

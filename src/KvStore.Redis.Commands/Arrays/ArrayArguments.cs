@@ -1,6 +1,6 @@
 using System.Globalization;
 
-namespace KvStore.Commands.Arrays;
+namespace KvStore.Redis.Commands.Arrays;
 
 /// <summary>Parses the arguments that the commands on arrays share.</summary>
 internal static class ArrayArguments

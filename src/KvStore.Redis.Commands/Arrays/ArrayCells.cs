@@ -3,7 +3,7 @@ using System.Globalization;
 using System.Text;
 using KvStore.Core.Objects;
 
-namespace KvStore.Commands.Arrays;
+namespace KvStore.Redis.Commands.Arrays;
 
 /// <summary>
 /// The cells of an array: an element under its big-endian index, and the cursor, which is the next index to insert at, under the

@@ -1,8 +1,8 @@
-using KvStore.Commands.Objects;
 using KvStore.Core.Objects;
-using static KvStore.Commands.CommandFlags;
+using KvStore.Redis.Commands.Objects;
+using static KvStore.Redis.Commands.CommandFlags;
 
-namespace KvStore.Commands.Arrays;
+namespace KvStore.Redis.Commands.Arrays;
 
 /// <summary>The body of a command on one array.</summary>
 internal delegate Reply OnArray(ArrayDraft array);

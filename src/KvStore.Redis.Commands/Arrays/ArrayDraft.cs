@@ -1,7 +1,7 @@
-using KvStore.Commands.Objects;
 using KvStore.Core.Objects;
+using KvStore.Redis.Commands.Objects;
 
-namespace KvStore.Commands.Arrays;
+namespace KvStore.Redis.Commands.Arrays;
 
 /// <summary>
 /// A command's working copy of a sparse array. Ranges include both ends, and run backward if the first is higher. One owner; not

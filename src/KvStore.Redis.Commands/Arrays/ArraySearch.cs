@@ -1,7 +1,7 @@
-using KvStore.Commands.Objects;
 using KvStore.Core.Identity;
+using KvStore.Redis.Commands.Objects;
 
-namespace KvStore.Commands.Arrays;
+namespace KvStore.Redis.Commands.Arrays;
 
 /// <summary>A parsed ARGREP. It does not change after parsing.</summary>
 internal sealed class ArraySearch

@@ -1,6 +1,6 @@
-using KvStore.Commands.Objects;
+using KvStore.Redis.Commands.Objects;
 
-namespace KvStore.Commands.Arrays;
+namespace KvStore.Redis.Commands.Arrays;
 
 /// <summary>The commands that use an array as a log or a ring buffer.</summary>
 internal static class CursorCommands

@@ -1,4 +1,4 @@
-namespace KvStore.Commands.Arrays;
+namespace KvStore.Redis.Commands.Arrays;
 
 /// <summary>
 /// A Thompson automaton over bytes. Unlike .NET's Regex, it charges each step to a budget, and so needs no clock to bound a

@@ -2,7 +2,7 @@ using System.Globalization;
 using System.Text;
 using Part = System.Func<int, int>;
 
-namespace KvStore.Commands.Arrays;
+namespace KvStore.Redis.Commands.Arrays;
 
 /// <summary>
 /// Parses a POSIX extended regular expression with the common Perl escapes. A part adds its states to the machine before a given

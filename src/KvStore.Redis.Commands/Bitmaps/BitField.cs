@@ -1,4 +1,4 @@
-namespace KvStore.Commands.Bitmaps;
+namespace KvStore.Redis.Commands.Bitmaps;
 
 /// <summary>An integer within a string, with its most significant bit first.</summary>
 /// <param name="Offset">The offset of its first bit.</param>

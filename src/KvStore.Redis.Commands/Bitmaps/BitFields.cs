@@ -1,6 +1,6 @@
-using KvStore.Commands.Objects;
+using KvStore.Redis.Commands.Objects;
 
-namespace KvStore.Commands.Bitmaps;
+namespace KvStore.Redis.Commands.Bitmaps;
 
 /// <summary>BITFIELD and BITFIELD_RO: a sequence of operations on the fields of one string.</summary>
 internal static class BitFields

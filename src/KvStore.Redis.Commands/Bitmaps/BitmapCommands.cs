@@ -1,8 +1,8 @@
-using KvStore.Commands.Objects;
 using KvStore.Core.Objects;
-using static KvStore.Commands.CommandFlags;
+using KvStore.Redis.Commands.Objects;
+using static KvStore.Redis.Commands.CommandFlags;
 
-namespace KvStore.Commands.Bitmaps;
+namespace KvStore.Redis.Commands.Bitmaps;
 
 /// <summary>Commands that treat a string as an array of bits.</summary>
 internal static class BitmapCommands

@@ -1,8 +1,8 @@
 using System.Numerics;
 using System.Runtime.InteropServices;
-using KvStore.Commands.Objects;
+using KvStore.Redis.Commands.Objects;
 
-namespace KvStore.Commands.Bitmaps;
+namespace KvStore.Redis.Commands.Bitmaps;
 
 /// <summary>
 /// Operations on the bits of a string. Offset 0 is the most significant bit of the first byte, and bits past the end are clear.

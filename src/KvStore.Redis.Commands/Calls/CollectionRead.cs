@@ -1,11 +1,11 @@
-using KvStore.Commands.Dumps;
-using KvStore.Commands.Transactions;
 using KvStore.Core;
 using KvStore.Core.Identity;
 using KvStore.Core.Objects;
 using KvStore.Core.RollingUpgrade;
+using KvStore.Redis.Commands.Dumps;
+using KvStore.Redis.Commands.Transactions;
 
-namespace KvStore.Commands.Calls;
+namespace KvStore.Redis.Commands.Calls;
 
 /// <summary>
 /// One attempt to read all pages of a key for an export. The owner sends <see cref="Next"/> and passes the reply to

@@ -1,7 +1,7 @@
 using KvStore.Core.Identity;
 using KvStore.Core.Objects;
 
-namespace KvStore.Commands.Calls;
+namespace KvStore.Redis.Commands.Calls;
 
 /// <summary>
 /// The reply of <c>KV.EXPORT</c>. Unlike a <see cref="MemberPage"/>, it has a string's value, the expiries of fields, and

@@ -1,9 +1,9 @@
 using System.Text;
-using KvStore.Commands.Arrays;
-using KvStore.Commands.Streams;
 using KvStore.Core.Objects;
+using KvStore.Redis.Commands.Arrays;
+using KvStore.Redis.Commands.Streams;
 
-namespace KvStore.Commands.Calls;
+namespace KvStore.Redis.Commands.Calls;
 
 /// <summary>The JSON field names of a member, shared by the HTTP API and kv.</summary>
 internal static class MemberJsonNames

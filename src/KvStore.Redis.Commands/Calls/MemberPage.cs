@@ -1,9 +1,9 @@
 using System.Text;
-using KvStore.Commands.Objects;
 using KvStore.Core.Identity;
 using KvStore.Core.Objects;
+using KvStore.Redis.Commands.Objects;
 
-namespace KvStore.Commands.Calls;
+namespace KvStore.Redis.Commands.Calls;
 
 /// <summary>The reply of <c>KV.MEMBERS</c>: a consistent view of a key's metadata and one page of its members.</summary>
 /// <param name="Type">The key's type. A string has no members.</param>

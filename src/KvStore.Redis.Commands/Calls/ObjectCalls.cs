@@ -3,7 +3,7 @@ using System.Text;
 using KvStore.Core.Identity;
 using KvStore.Core.Objects;
 
-namespace KvStore.Commands.Calls;
+namespace KvStore.Redis.Commands.Calls;
 
 /// <summary>Builds commands on objects and parses their replies, for the HTTP API and the .NET client.</summary>
 internal static class ObjectCalls

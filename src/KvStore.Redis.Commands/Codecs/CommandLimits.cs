@@ -1,4 +1,4 @@
-namespace KvStore.Commands.Codecs;
+namespace KvStore.Redis.Commands.Codecs;
 
 /// <summary>The limits on encoded commands and replies, checked before decoding allocates anything.</summary>
 internal static class CommandLimits

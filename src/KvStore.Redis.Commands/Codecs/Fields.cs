@@ -1,6 +1,6 @@
 using KvStore.Core.Causality;
 
-namespace KvStore.Commands.Codecs;
+namespace KvStore.Redis.Commands.Codecs;
 
 /// <summary>Helpers shared by the codecs.</summary>
 internal static class Fields

@@ -2,7 +2,7 @@ using System.Text;
 using KvStore.Core.Causality;
 using KvStore.Core.Identity;
 
-namespace KvStore.Commands.Codecs;
+namespace KvStore.Redis.Commands.Codecs;
 
 /// <summary>
 /// Encodes a command for transfer or storage: <c>format (1 byte) | name | arguments (varint) | argument...</c>. The name and each

@@ -2,7 +2,7 @@ using System.Buffers;
 using System.Collections;
 using KvStore.Core.Causality;
 
-namespace KvStore.Commands.Codecs;
+namespace KvStore.Redis.Commands.Codecs;
 
 /// <summary>
 /// The items of a list of byte strings, kept as <see cref="ReplyCodec"/> encodes them. A range of members thus travels from its

@@ -5,7 +5,7 @@ using System.Text;
 using System.Text.Unicode;
 using KvStore.Core.Causality;
 
-namespace KvStore.Commands.Codecs;
+namespace KvStore.Redis.Commands.Codecs;
 
 /// <summary>
 /// Encodes a reply for transfer or storage: <c>kind (1 byte) | fields</c>. Strings are prefixed with their length and lists with

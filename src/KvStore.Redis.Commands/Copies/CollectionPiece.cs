@@ -1,9 +1,9 @@
-using KvStore.Commands.Transactions;
 using KvStore.Core.Cells;
 using KvStore.Core.Identity;
 using KvStore.Core.Objects;
+using KvStore.Redis.Commands.Transactions;
 
-namespace KvStore.Commands.Copies;
+namespace KvStore.Redis.Commands.Copies;
 
 /// <summary>
 /// Consecutive members of a collection that is copied to one of the <see cref="StagingKeys"/>, and the internal commands that

@@ -1,10 +1,10 @@
-using KvStore.Commands.Scripts;
-using KvStore.Commands.Transactions;
 using KvStore.Core.Calls;
 using KvStore.Core.Cells;
 using KvStore.Core.Clocks;
+using KvStore.Redis.Commands.Scripts;
+using KvStore.Redis.Commands.Transactions;
 
-namespace KvStore.Commands.Copies;
+namespace KvStore.Redis.Commands.Copies;
 
 /// <summary>
 /// Runs a sequence of commands on copies of their keys, and derives one transaction from them. The caller alternates between

@@ -1,7 +1,7 @@
-using KvStore.Commands.Codecs;
 using KvStore.Core.Calls;
+using KvStore.Redis.Commands.Codecs;
 
-namespace KvStore.Commands.Copies;
+namespace KvStore.Redis.Commands.Copies;
 
 /// <summary>The limits of a command that combines keys of several partitions.</summary>
 internal static class CopyLimits

@@ -2,7 +2,7 @@ using KvStore.Core.Binary;
 using KvStore.Core.Cells;
 using KvStore.Core.Objects;
 
-namespace KvStore.Commands.Copies;
+namespace KvStore.Redis.Commands.Copies;
 
 /// <summary>Writes some pages of a collection for its copy, without versions. One owner; not thread-safe.</summary>
 internal sealed class CopyPageWriter(Members members, FieldBuffer fields, WorkBudget work)

@@ -1,7 +1,7 @@
-using KvStore.Commands.Transactions;
 using KvStore.Core.Calls;
+using KvStore.Redis.Commands.Transactions;
 
-namespace KvStore.Commands.Copies;
+namespace KvStore.Redis.Commands.Copies;
 
 /// <summary>A transaction on keys of one partition, with the key by which it is routed.</summary>
 internal readonly record struct CopyPart(ReadOnlyMemory<byte> Key, Invocation Commands)

@@ -1,4 +1,4 @@
-namespace KvStore.Commands.Copies;
+namespace KvStore.Redis.Commands.Copies;
 
 /// <summary>What the caller of a <see cref="CopyEvaluation"/> does next.</summary>
 internal abstract record CopyStep

@@ -1,7 +1,7 @@
-using KvStore.Commands.Transactions;
 using KvStore.Core.Binary;
+using KvStore.Redis.Commands.Transactions;
 
-namespace KvStore.Commands.Copies;
+namespace KvStore.Redis.Commands.Copies;
 
 /// <summary>
 /// <c>KV.FETCH key [pages | SIBLINGS]</c>: returns the fields of a <see cref="KeyCopy"/>, with its first pages or the requested

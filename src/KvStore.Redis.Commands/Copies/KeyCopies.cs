@@ -1,8 +1,8 @@
-using KvStore.Commands.Transactions;
 using KvStore.Core.Calls;
 using KvStore.Core.Identity;
+using KvStore.Redis.Commands.Transactions;
 
-namespace KvStore.Commands.Copies;
+namespace KvStore.Redis.Commands.Copies;
 
 /// <summary>The copies of one attempt to run commands across partitions, and their fetches. One owner; not thread-safe.</summary>
 internal sealed class KeyCopies(Func<ReadOnlyMemory<byte>, PartitionId> partitionOf)

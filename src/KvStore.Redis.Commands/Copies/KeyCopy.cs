@@ -1,11 +1,11 @@
-using KvStore.Commands.Transactions;
 using KvStore.Core.Binary;
 using KvStore.Core.Calls;
 using KvStore.Core.Cells;
 using KvStore.Core.Identity;
 using KvStore.Core.Objects;
+using KvStore.Redis.Commands.Transactions;
 
-namespace KvStore.Commands.Copies;
+namespace KvStore.Redis.Commands.Copies;
 
 /// <summary>
 /// One version of a key, fetched from its leader. A collection has only some of its pages. One owner; not thread-safe.

@@ -2,7 +2,7 @@ using KvStore.Core.Accounts;
 using KvStore.Core.Identity;
 using KvStore.Core.Objects;
 
-namespace KvStore.Commands.Copies;
+namespace KvStore.Redis.Commands.Copies;
 
 /// <summary>The keys that a script's KEYS or SCAN asks for. Immutable.</summary>
 /// <param name="pattern">The pattern to match.</param>

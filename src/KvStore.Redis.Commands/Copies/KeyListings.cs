@@ -1,6 +1,6 @@
 using KvStore.Core.Placement;
 
-namespace KvStore.Commands.Copies;
+namespace KvStore.Redis.Commands.Copies;
 
 /// <summary>
 /// The listings that the scripts of one command have needed. A script cannot list keys itself, so it continues as if there were

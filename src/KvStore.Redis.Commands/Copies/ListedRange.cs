@@ -1,6 +1,6 @@
 using KvStore.Core.Placement;
 
-namespace KvStore.Commands.Copies;
+namespace KvStore.Redis.Commands.Copies;
 
 /// <summary>All keys that a listing has found between two positions. Immutable.</summary>
 /// <param name="Request">The listing.</param>

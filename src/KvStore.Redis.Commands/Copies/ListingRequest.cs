@@ -1,6 +1,6 @@
 using KvStore.Core.Placement;
 
-namespace KvStore.Commands.Copies;
+namespace KvStore.Redis.Commands.Copies;
 
 /// <summary>A listing that a script has missed. It ends after the page that reaches either amount.</summary>
 /// <param name="Filter">The keys to list.</param>

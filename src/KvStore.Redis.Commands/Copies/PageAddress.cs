@@ -1,7 +1,7 @@
 using KvStore.Core.Cells;
 using KvStore.Core.Objects;
 
-namespace KvStore.Commands.Copies;
+namespace KvStore.Redis.Commands.Copies;
 
 /// <summary>
 /// Names a page of a copy by its position. Replicas number and split their pages differently, but in one version of a key, two

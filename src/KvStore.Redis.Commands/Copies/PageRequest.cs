@@ -1,7 +1,7 @@
 using KvStore.Core.Binary;
 using KvStore.Core.Calls;
 
-namespace KvStore.Commands.Copies;
+namespace KvStore.Redis.Commands.Copies;
 
 /// <summary>The pages of a collection that its copy asks for.</summary>
 /// <param name="Missed">The addresses of the pages that a command has needed. They are always sent.</param>

@@ -1,9 +1,9 @@
-using KvStore.Commands.Transactions;
 using KvStore.Core.Binary;
 using KvStore.Core.Calls;
 using KvStore.Core.Objects;
+using KvStore.Redis.Commands.Transactions;
 
-namespace KvStore.Commands.Copies;
+namespace KvStore.Redis.Commands.Copies;
 
 /// <summary>
 /// <c>KV.PATCH key change [event]</c>: repeats at a key's leader what commands have done to its <see cref="KeyCopy"/>. It carries

@@ -1,4 +1,4 @@
-namespace KvStore.Commands.Dumps;
+namespace KvStore.Redis.Commands.Dumps;
 
 /// <summary>The checksum of DUMP payloads and RDB files: CRC-64 with Jones's polynomial, lowest bit first.</summary>
 internal static class Crc64

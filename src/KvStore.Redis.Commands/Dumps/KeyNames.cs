@@ -1,6 +1,6 @@
 using System.Text;
 
-namespace KvStore.Commands.Dumps;
+namespace KvStore.Redis.Commands.Dumps;
 
 /// <summary>Names a Redis key in a message, also one that is binary, empty or too long to be stored.</summary>
 internal static class KeyNames

@@ -2,7 +2,7 @@ using System.Buffers;
 using System.Buffers.Binary;
 using System.Numerics;
 
-namespace KvStore.Commands.Dumps;
+namespace KvStore.Redis.Commands.Dumps;
 
 /// <summary>Encodes what <see cref="PackedEncodings.ListPack"/> decodes. One owner; not thread-safe.</summary>
 internal sealed class ListPackBuilder

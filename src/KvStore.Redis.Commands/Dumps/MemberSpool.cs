@@ -2,7 +2,7 @@ using KvStore.Core.Binary;
 using KvStore.Core.Cells;
 using KvStore.Core.Objects;
 
-namespace KvStore.Commands.Dumps;
+namespace KvStore.Redis.Commands.Dumps;
 
 /// <summary>
 /// Collects members so that they can be read more than once. A large object overflows into a temporary file, in blocks. One

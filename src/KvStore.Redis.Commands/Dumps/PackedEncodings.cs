@@ -1,4 +1,4 @@
-namespace KvStore.Commands.Dumps;
+namespace KvStore.Redis.Commands.Dumps;
 
 /// <summary>Decoders for the encodings in which Redis packs many small strings into one.</summary>
 internal static class PackedEncodings

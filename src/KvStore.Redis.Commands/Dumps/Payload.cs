@@ -1,11 +1,11 @@
 using System.Buffers;
 using System.Buffers.Binary;
-using KvStore.Commands.Codecs;
-using KvStore.Commands.Objects;
-using KvStore.Commands.Streams;
 using KvStore.Core.Objects;
+using KvStore.Redis.Commands.Codecs;
+using KvStore.Redis.Commands.Objects;
+using KvStore.Redis.Commands.Streams;
 
-namespace KvStore.Commands.Dumps;
+namespace KvStore.Redis.Commands.Dumps;
 
 /// <summary>
 /// The payload of DUMP and RESTORE: <c>type | value as in Redis's RDB files | version (2 bytes) | CRC (8 bytes)</c>. It has the

@@ -1,8 +1,8 @@
 using System.Buffers.Binary;
-using KvStore.Commands.Codecs;
-using KvStore.Commands.Objects;
+using KvStore.Redis.Commands.Codecs;
+using KvStore.Redis.Commands.Objects;
 
-namespace KvStore.Commands.Dumps;
+namespace KvStore.Redis.Commands.Dumps;
 
 /// <summary>
 /// Reads the numbers and strings of the RDB format, from memory or block by block from a file. Malformed data is an

@@ -1,7 +1,7 @@
 using System.Buffers;
 using System.Buffers.Binary;
 
-namespace KvStore.Commands.Dumps;
+namespace KvStore.Redis.Commands.Dumps;
 
 /// <summary>Writes the numbers and strings of the RDB format, and hands them out in chunks. One owner; not thread-safe.</summary>
 internal sealed class PayloadWriter

@@ -1,8 +1,8 @@
-using KvStore.Commands.Arrays;
-using KvStore.Commands.Numbers;
 using KvStore.Core.Objects;
+using KvStore.Redis.Commands.Arrays;
+using KvStore.Redis.Commands.Numbers;
 
-namespace KvStore.Commands.Dumps;
+namespace KvStore.Redis.Commands.Dumps;
 
 /// <summary>An array in the RDB format: <c>count (0 | 1 last-inserted) (index kind value)*</c>.</summary>
 internal static class RdbArray

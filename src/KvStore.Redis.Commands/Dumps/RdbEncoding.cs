@@ -1,7 +1,7 @@
-using KvStore.Commands.Streams;
 using KvStore.Core.Objects;
+using KvStore.Redis.Commands.Streams;
 
-namespace KvStore.Commands.Dumps;
+namespace KvStore.Redis.Commands.Dumps;
 
 /// <summary>
 /// A value that is ready to be written in the RDB format, in the oldest encoding that can hold it. The format has counts before

@@ -1,7 +1,7 @@
 using System.Buffers;
 using System.Globalization;
 
-namespace KvStore.Commands.Dumps;
+namespace KvStore.Redis.Commands.Dumps;
 
 /// <summary>
 /// Reads a snapshot of Redis or Valkey in one pass: <c>header | record... | end | CRC (8 bytes)</c>. The checksum is verified

@@ -1,7 +1,7 @@
-using KvStore.Commands.Streams;
 using KvStore.Core.Objects;
+using KvStore.Redis.Commands.Streams;
 
-namespace KvStore.Commands.Dumps;
+namespace KvStore.Redis.Commands.Dumps;
 
 /// <summary>
 /// Decodes a stream in any of Redis's encodings. It holds one node of entries, or the pending entries of one group, at a time.

@@ -1,4 +1,4 @@
-namespace KvStore.Commands.Dumps;
+namespace KvStore.Redis.Commands.Dumps;
 
 /// <summary>
 /// The byte before a value, which names its type and encoding. Redis and Valkey agree up to 21; the later numbers here are

@@ -1,7 +1,7 @@
-using KvStore.Commands.Numbers;
 using KvStore.Core.Objects;
+using KvStore.Redis.Commands.Numbers;
 
-namespace KvStore.Commands.Dumps;
+namespace KvStore.Redis.Commands.Dumps;
 
 /// <summary>
 /// Decodes one value of a DUMP payload or an RDB file. Members are decoded as they are enumerated, so an object need not

@@ -1,8 +1,8 @@
-using KvStore.Commands.Arrays;
-using KvStore.Commands.Scripts;
 using KvStore.Core.Objects;
+using KvStore.Redis.Commands.Arrays;
+using KvStore.Redis.Commands.Scripts;
 
-namespace KvStore.Commands.Dumps;
+namespace KvStore.Redis.Commands.Dumps;
 
 /// <summary>
 /// Writes an RDB file in one pass, as chunks that are each valid until the next is requested. The members of one object are

@@ -1,4 +1,4 @@
-namespace KvStore.Commands.Dumps;
+namespace KvStore.Redis.Commands.Dumps;
 
 /// <summary>The errors of RESTORE that Redis also returns. Migration tools match their text.</summary>
 internal static class RestoreErrors

@@ -1,6 +1,6 @@
-using KvStore.Commands.Streams;
+using KvStore.Redis.Commands.Streams;
 
-namespace KvStore.Commands.Dumps;
+namespace KvStore.Redis.Commands.Dumps;
 
 /// <summary>Checks that the items from a file or a payload form a valid stream. One owner; not thread-safe.</summary>
 internal sealed class StreamCheck

@@ -1,8 +1,8 @@
 using System.Diagnostics;
-using KvStore.Commands.Streams;
 using KvStore.Core.Objects;
+using KvStore.Redis.Commands.Streams;
 
-namespace KvStore.Commands.Dumps;
+namespace KvStore.Redis.Commands.Dumps;
 
 /// <summary>
 /// A stream in the form in which files hold it: a sequence of small items, so that it need not fit in memory. The entries come

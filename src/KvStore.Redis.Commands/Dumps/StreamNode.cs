@@ -1,6 +1,6 @@
-using KvStore.Commands.Streams;
+using KvStore.Redis.Commands.Streams;
 
-namespace KvStore.Commands.Dumps;
+namespace KvStore.Redis.Commands.Dumps;
 
 /// <summary>
 /// The listpack in which Redis keeps consecutive entries of a stream. IDs are stored as differences from the node's master ID.

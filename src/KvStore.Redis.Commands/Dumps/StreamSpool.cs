@@ -1,8 +1,8 @@
-using KvStore.Commands.Objects;
-using KvStore.Commands.Streams;
 using KvStore.Core.Objects;
+using KvStore.Redis.Commands.Objects;
+using KvStore.Redis.Commands.Streams;
 
-namespace KvStore.Commands.Dumps;
+namespace KvStore.Redis.Commands.Dumps;
 
 /// <summary>
 /// Turns the cells of a stream into a consistent <see cref="StreamContent"/>, although the stream may have changed between the

@@ -1,4 +1,4 @@
-namespace KvStore.Commands.Dumps;
+namespace KvStore.Redis.Commands.Dumps;
 
 /// <summary>Names the RDB values that cannot be stored, and skips them, so that the keys after them can be read.</summary>
 internal static class UnsupportedValues

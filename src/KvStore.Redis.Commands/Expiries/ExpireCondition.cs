@@ -1,6 +1,6 @@
 using System.Text;
 
-namespace KvStore.Commands.Expiries;
+namespace KvStore.Redis.Commands.Expiries;
 
 /// <summary>The NX, XX, GT and LT options of EXPIRE, which decide whether the new expiry replaces the old one.</summary>
 internal readonly record struct ExpireCondition(bool OnlyIfNone, bool OnlyIfSome, bool OnlyIfLater, bool OnlyIfEarlier)

@@ -1,6 +1,6 @@
 using System.Diagnostics.CodeAnalysis;
 
-namespace KvStore.Commands.Expiries;
+namespace KvStore.Redis.Commands.Expiries;
 
 /// <summary>An expiry as a client specifies it.</summary>
 internal readonly record struct Expiry(ExpiryUnit Unit, long Number)

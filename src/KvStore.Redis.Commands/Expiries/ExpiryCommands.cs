@@ -1,7 +1,7 @@
 using System.Diagnostics;
-using static KvStore.Commands.CommandFlags;
+using static KvStore.Redis.Commands.CommandFlags;
 
-namespace KvStore.Commands.Expiries;
+namespace KvStore.Redis.Commands.Expiries;
 
 /// <summary>The commands that read and set a key's expiry.</summary>
 internal static class ExpiryCommands

@@ -1,4 +1,4 @@
-namespace KvStore.Commands.Expiries;
+namespace KvStore.Redis.Commands.Expiries;
 
 /// <summary>
 /// <c>KV.RENEWIF key prefix milliseconds</c>: PEXPIRE with GT, but only for a string that begins with the prefix. The cache uses

@@ -1,6 +1,6 @@
-using static KvStore.Commands.Geo.GeoPoint;
+using static KvStore.Redis.Commands.Geo.GeoPoint;
 
-namespace KvStore.Commands.Geo;
+namespace KvStore.Redis.Commands.Geo;
 
 /// <summary>A circle or a box around a point. Lengths are in the command's unit.</summary>
 /// <param name="Center">The point from which distances are measured.</param>

@@ -1,6 +1,6 @@
-using static KvStore.Commands.Geo.GeoPoint;
+using static KvStore.Redis.Commands.Geo.GeoPoint;
 
-namespace KvStore.Commands.Geo;
+namespace KvStore.Redis.Commands.Geo;
 
 /// <summary>
 /// A cell of the grid that halves both axes <paramref name="Depth"/> times. Its geohash interleaves the bits of its column and

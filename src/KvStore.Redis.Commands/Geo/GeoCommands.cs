@@ -1,8 +1,8 @@
-using KvStore.Commands.Objects;
 using KvStore.Core.Objects;
-using static KvStore.Commands.CommandFlags;
+using KvStore.Redis.Commands.Objects;
+using static KvStore.Redis.Commands.CommandFlags;
 
-namespace KvStore.Commands.Geo;
+namespace KvStore.Redis.Commands.Geo;
 
 /// <summary>Commands on geospatial indexes: sorted sets whose scores are geohashes.</summary>
 internal static class GeoCommands

@@ -1,6 +1,6 @@
 using System.Globalization;
 
-namespace KvStore.Commands.Geo;
+namespace KvStore.Redis.Commands.Geo;
 
 /// <summary>A position in degrees, on the sphere with which Redis approximates the Earth.</summary>
 internal readonly record struct GeoPoint(double Longitude, double Latitude)

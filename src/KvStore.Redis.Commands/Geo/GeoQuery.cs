@@ -1,6 +1,6 @@
-using KvStore.Commands.Objects;
+using KvStore.Redis.Commands.Objects;
 
-namespace KvStore.Commands.Geo;
+namespace KvStore.Redis.Commands.Geo;
 
 /// <summary>
 /// The arguments of GEOSEARCH, GEORADIUS or one of their variants. They are parsed when the command runs, because Redis looks up

@@ -1,8 +1,8 @@
 using System.Globalization;
 using System.Text;
-using KvStore.Commands.Objects;
+using KvStore.Redis.Commands.Objects;
 
-namespace KvStore.Commands.Geo;
+namespace KvStore.Redis.Commands.Geo;
 
 /// <summary>Formats positions and distances as Redis does.</summary>
 internal static class GeoReplies

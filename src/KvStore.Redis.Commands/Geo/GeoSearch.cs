@@ -1,7 +1,7 @@
-using KvStore.Commands.Objects;
 using KvStore.Core.Objects;
+using KvStore.Redis.Commands.Objects;
 
-namespace KvStore.Commands.Geo;
+namespace KvStore.Redis.Commands.Geo;
 
 /// <summary>Runs a <see cref="GeoQuery"/>. It reads only the score ranges of the cells that cover the area.</summary>
 internal static class GeoSearch

@@ -1,4 +1,4 @@
-namespace KvStore.Commands.HyperLogLogs;
+namespace KvStore.Redis.Commands.HyperLogLogs;
 
 /// <summary>
 /// The improved estimator of Ertl, "New cardinality estimation algorithms for HyperLogLog sketches". It uses only operations

@@ -1,4 +1,4 @@
-namespace KvStore.Commands.HyperLogLogs;
+namespace KvStore.Redis.Commands.HyperLogLogs;
 
 /// <summary>Redis's dense encoding of a HyperLogLog's registers: six bits each, starting at the least significant bit.</summary>
 internal static class DenseRegisters

@@ -1,7 +1,7 @@
 using System.Numerics;
 using KvStore.Core.Objects;
 
-namespace KvStore.Commands.HyperLogLogs;
+namespace KvStore.Redis.Commands.HyperLogLogs;
 
 /// <summary>
 /// A command's working copy of a HyperLogLog, which is a string in Redis's format:

@@ -1,8 +1,8 @@
-using KvStore.Commands.Objects;
 using KvStore.Core.Objects;
-using static KvStore.Commands.CommandFlags;
+using KvStore.Redis.Commands.Objects;
+using static KvStore.Redis.Commands.CommandFlags;
 
-namespace KvStore.Commands.HyperLogLogs;
+namespace KvStore.Redis.Commands.HyperLogLogs;
 
 /// <summary>Commands that estimate the number of distinct elements.</summary>
 internal static class HyperLogLogCommands

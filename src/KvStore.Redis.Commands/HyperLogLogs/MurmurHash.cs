@@ -1,6 +1,6 @@
 using System.Buffers.Binary;
 
-namespace KvStore.Commands.HyperLogLogs;
+namespace KvStore.Redis.Commands.HyperLogLogs;
 
 /// <summary>Austin Appleby's MurmurHash64A, with the seed of Redis's HyperLogLogs.</summary>
 internal static class MurmurHash

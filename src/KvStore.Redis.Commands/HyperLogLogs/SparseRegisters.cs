@@ -1,6 +1,6 @@
 using System.Runtime.InteropServices;
 
-namespace KvStore.Commands.HyperLogLogs;
+namespace KvStore.Redis.Commands.HyperLogLogs;
 
 /// <summary>
 /// Redis's run-length encoding of a HyperLogLog's registers. <c>00llllll</c> is up to 64 zeros, <c>01llllll llllllll</c> up to

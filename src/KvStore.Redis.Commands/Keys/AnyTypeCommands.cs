@@ -1,12 +1,12 @@
 using System.Text;
-using KvStore.Commands.Dumps;
-using KvStore.Commands.Objects;
-using KvStore.Commands.Streams;
 using KvStore.Core.Identity;
 using KvStore.Core.Objects;
-using static KvStore.Commands.CommandFlags;
+using KvStore.Redis.Commands.Dumps;
+using KvStore.Redis.Commands.Objects;
+using KvStore.Redis.Commands.Streams;
+using static KvStore.Redis.Commands.CommandFlags;
 
-namespace KvStore.Commands.Keys;
+namespace KvStore.Redis.Commands.Keys;
 
 /// <summary>Commands that inspect the content of a key of any type.</summary>
 internal static class AnyTypeCommands

@@ -1,4 +1,4 @@
-namespace KvStore.Commands.Keys;
+namespace KvStore.Redis.Commands.Keys;
 
 /// <summary>The classes of keyspace events, and their channels. The numbers are part of the wire format.</summary>
 [Flags]

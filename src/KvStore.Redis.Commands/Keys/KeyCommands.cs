@@ -1,7 +1,7 @@
-using KvStore.Commands.Transactions;
-using static KvStore.Commands.CommandFlags;
+using KvStore.Redis.Commands.Transactions;
+using static KvStore.Redis.Commands.CommandFlags;
 
-namespace KvStore.Commands.Keys;
+namespace KvStore.Redis.Commands.Keys;
 
 /// <summary>Commands that delete, test, rename and copy keys of any type.</summary>
 internal static class KeyCommands

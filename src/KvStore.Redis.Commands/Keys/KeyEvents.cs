@@ -1,11 +1,11 @@
-using KvStore.Commands.Copies;
-using KvStore.Commands.Expiries;
-using KvStore.Commands.Objects;
-using KvStore.Commands.Streams;
 using KvStore.Core.Objects;
-using static KvStore.Commands.Keys.EventClasses;
+using KvStore.Redis.Commands.Copies;
+using KvStore.Redis.Commands.Expiries;
+using KvStore.Redis.Commands.Objects;
+using KvStore.Redis.Commands.Streams;
+using static KvStore.Redis.Commands.Keys.EventClasses;
 
-namespace KvStore.Commands.Keys;
+namespace KvStore.Redis.Commands.Keys;
 
 /// <summary>A keyspace event, with Redis's name and class.</summary>
 internal readonly record struct KeyEvent(EventClasses Class, string Name, ReadOnlyMemory<byte> Key);

@@ -4,7 +4,7 @@ using KvStore.Core.Identity;
 using KvStore.Core.Objects;
 using KvStore.Core.Placement;
 
-namespace KvStore.Commands.Keys;
+namespace KvStore.Redis.Commands.Keys;
 
 /// <summary>The options of SCAN.</summary>
 /// <param name="From">The cursor.</param>

@@ -1,9 +1,9 @@
 using System.Collections.Immutable;
-using KvStore.Commands.Numbers;
-using KvStore.Commands.Objects;
 using KvStore.Core.Objects;
+using KvStore.Redis.Commands.Numbers;
+using KvStore.Redis.Commands.Objects;
 
-namespace KvStore.Commands.Keys;
+namespace KvStore.Redis.Commands.Keys;
 
 /// <summary>SORT and SORT_RO. Their patterns select undeclared keys.</summary>
 internal sealed record Sort(ReadOnlyMemory<byte> Key)

@@ -1,8 +1,8 @@
-using KvStore.Commands.Objects;
 using KvStore.Core.Identity;
 using KvStore.Core.Objects;
+using KvStore.Redis.Commands.Objects;
 
-namespace KvStore.Commands.Keys;
+namespace KvStore.Redis.Commands.Keys;
 
 /// <summary>
 /// A pattern of SORT's BY or GET option. Its first <c>*</c> stands for the element, and a later <c>-&gt;</c> selects a hash

@@ -1,7 +1,7 @@
 using System.Globalization;
 using System.Text;
 
-namespace KvStore.Commands.Numbers;
+namespace KvStore.Redis.Commands.Numbers;
 
 /// <summary>Parses and formats doubles as Redis does since 7.2. NaN is never accepted.</summary>
 internal static class DoubleText

@@ -1,7 +1,7 @@
 using System.Buffers;
 using System.Text;
 
-namespace KvStore.Commands.Numbers;
+namespace KvStore.Redis.Commands.Numbers;
 
 /// <summary>The parts of a floating-point number's text, by C's grammar.</summary>
 internal readonly ref struct FloatLiteral

@@ -1,6 +1,6 @@
 using System.Numerics;
 
-namespace KvStore.Commands.Numbers;
+namespace KvStore.Redis.Commands.Numbers;
 
 /// <summary>
 /// The Grisu2 algorithm (Loitsch, "Printing Floating-Point Numbers Quickly and Accurately with Integers"), with which Redis

@@ -2,7 +2,7 @@ using System.Globalization;
 using System.Numerics;
 using System.Text;
 
-namespace KvStore.Commands.Numbers;
+namespace KvStore.Redis.Commands.Numbers;
 
 /// <summary>
 /// Emulates the x86-64 long double that redis-server uses for INCRBYFLOAT, in which 0.1 + 0.2 prints as 0.3. .NET has no such

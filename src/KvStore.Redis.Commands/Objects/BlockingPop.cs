@@ -1,8 +1,8 @@
-using KvStore.Commands.Numbers;
 using KvStore.Core.Objects;
-using static KvStore.Commands.CommandFlags;
+using KvStore.Redis.Commands.Numbers;
+using static KvStore.Redis.Commands.CommandFlags;
 
-namespace KvStore.Commands.Objects;
+namespace KvStore.Redis.Commands.Objects;
 
 /// <summary>
 /// A blocking command on lists or sorted sets. Its entry in <see cref="CommandTable"/> never waits, which is its meaning in a

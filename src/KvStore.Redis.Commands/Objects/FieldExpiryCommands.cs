@@ -1,8 +1,8 @@
-using KvStore.Commands.Expiries;
 using KvStore.Core.Objects;
-using static KvStore.Commands.CommandFlags;
+using KvStore.Redis.Commands.Expiries;
+using static KvStore.Redis.Commands.CommandFlags;
 
-namespace KvStore.Commands.Objects;
+namespace KvStore.Redis.Commands.Objects;
 
 /// <summary>
 /// Commands on the expiries of a hash's fields. As in redis-server, the key's type is checked before the arguments are parsed.

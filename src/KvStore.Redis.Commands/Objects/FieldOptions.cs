@@ -1,7 +1,7 @@
-using KvStore.Commands.Expiries;
 using KvStore.Core.Objects;
+using KvStore.Redis.Commands.Expiries;
 
-namespace KvStore.Commands.Objects;
+namespace KvStore.Redis.Commands.Objects;
 
 /// <summary>The arguments of HSETEX or HGETEX, in any order, at the time of one run. Immutable.</summary>
 internal sealed class FieldOptions

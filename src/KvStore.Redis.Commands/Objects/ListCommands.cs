@@ -1,7 +1,7 @@
 using KvStore.Core.Objects;
-using static KvStore.Commands.CommandFlags;
+using static KvStore.Redis.Commands.CommandFlags;
 
-namespace KvStore.Commands.Objects;
+namespace KvStore.Redis.Commands.Objects;
 
 /// <summary>Commands on lists.</summary>
 internal static class ListCommands

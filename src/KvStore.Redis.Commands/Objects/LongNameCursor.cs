@@ -1,9 +1,9 @@
 using System.Security.Cryptography;
-using KvStore.Commands.Calls;
 using KvStore.Core.Binary;
 using KvStore.Core.Cells;
+using KvStore.Redis.Commands.Calls;
 
-namespace KvStore.Commands.Objects;
+namespace KvStore.Redis.Commands.Objects;
 
 /// <summary>
 /// Identifies the last member of a page in a bounded size, however long its name is. Immutable.

@@ -1,8 +1,8 @@
-using KvStore.Commands.Codecs;
 using KvStore.Core.Cells;
 using KvStore.Core.Objects;
+using KvStore.Redis.Commands.Codecs;
 
-namespace KvStore.Commands.Objects;
+namespace KvStore.Redis.Commands.Objects;
 
 /// <summary>Collects members in memory, up to the size limit of an atomic write.</summary>
 internal static class MemberBuffer

@@ -1,7 +1,7 @@
 using System.Buffers.Binary;
 using System.Security.Cryptography;
 
-namespace KvStore.Commands.Objects;
+namespace KvStore.Redis.Commands.Objects;
 
 /// <summary>
 /// A node's recent HSCAN, SSCAN and ZSCAN positions. Only a member name is a stable position under concurrent changes, but

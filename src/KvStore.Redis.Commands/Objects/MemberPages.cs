@@ -1,14 +1,14 @@
 using System.Globalization;
 using System.Text;
-using KvStore.Commands.Arrays;
-using KvStore.Commands.Calls;
-using KvStore.Commands.Streams;
-using KvStore.Commands.Transactions;
 using KvStore.Core.Cells;
 using KvStore.Core.Identity;
 using KvStore.Core.Objects;
+using KvStore.Redis.Commands.Arrays;
+using KvStore.Redis.Commands.Calls;
+using KvStore.Redis.Commands.Streams;
+using KvStore.Redis.Commands.Transactions;
 
-namespace KvStore.Commands.Objects;
+namespace KvStore.Redis.Commands.Objects;
 
 /// <summary>
 /// Pages through an object in name order. A member that exists throughout the scan appears on one of the pages.

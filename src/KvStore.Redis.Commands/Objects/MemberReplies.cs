@@ -1,8 +1,8 @@
-using KvStore.Commands.Codecs;
-using KvStore.Commands.Numbers;
 using KvStore.Core.Objects;
+using KvStore.Redis.Commands.Codecs;
+using KvStore.Redis.Commands.Numbers;
 
-namespace KvStore.Commands.Objects;
+namespace KvStore.Redis.Commands.Objects;
 
 /// <summary>Builds replies from members. A reply that grows too large throws a <see cref="RefusedException"/>.</summary>
 internal static class MemberReplies

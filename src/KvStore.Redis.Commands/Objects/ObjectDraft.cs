@@ -1,8 +1,8 @@
-using KvStore.Commands.Codecs;
 using KvStore.Core.Cells;
 using KvStore.Core.Objects;
+using KvStore.Redis.Commands.Codecs;
 
-namespace KvStore.Commands.Objects;
+namespace KvStore.Redis.Commands.Objects;
 
 /// <summary>
 /// A command's working copy of a hash, list, set or sorted set; empty if the key does not exist. Every operation is charged to

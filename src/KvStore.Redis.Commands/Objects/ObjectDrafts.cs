@@ -1,7 +1,7 @@
-using KvStore.Commands.Accounts;
 using KvStore.Core.Objects;
+using KvStore.Redis.Commands.Accounts;
 
-namespace KvStore.Commands.Objects;
+namespace KvStore.Redis.Commands.Objects;
 
 /// <summary>
 /// The objects of one command on several keys. A key that is named twice has one draft. One owner; not thread-safe.

@@ -1,4 +1,4 @@
-namespace KvStore.Commands.Objects;
+namespace KvStore.Redis.Commands.Objects;
 
 /// <summary>
 /// A range of members in name or score order, from <paramref name="Start"/> inclusive to <paramref name="End"/> exclusive.

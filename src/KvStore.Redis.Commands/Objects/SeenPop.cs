@@ -1,9 +1,9 @@
 using System.Buffers.Binary;
-using KvStore.Commands.Transactions;
 using KvStore.Core.Binary;
 using KvStore.Core.Objects;
+using KvStore.Redis.Commands.Transactions;
 
-namespace KvStore.Commands.Objects;
+namespace KvStore.Redis.Commands.Objects;
 
 /// <summary>
 /// A pop that takes only elements that an earlier read has seen. Unlike with WATCH, the pops and pushes of other clients rarely

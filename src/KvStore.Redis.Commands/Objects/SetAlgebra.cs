@@ -1,7 +1,7 @@
-using KvStore.Commands.Copies;
 using KvStore.Core.Objects;
+using KvStore.Redis.Commands.Copies;
 
-namespace KvStore.Commands.Objects;
+namespace KvStore.Redis.Commands.Objects;
 
 /// <summary>A set or a sorted set with a multiplier for its scores. A plain set's members have the score 1.</summary>
 internal readonly record struct WeightedSet(ObjectDraft Set, double Weight = 1)

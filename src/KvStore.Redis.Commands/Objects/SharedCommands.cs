@@ -1,6 +1,6 @@
 using KvStore.Core.Objects;
 
-namespace KvStore.Commands.Objects;
+namespace KvStore.Redis.Commands.Objects;
 
 /// <summary>Command bodies that several types share.</summary>
 internal static class SharedCommands

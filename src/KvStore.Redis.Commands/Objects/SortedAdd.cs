@@ -1,6 +1,6 @@
 using KvStore.Core.Objects;
 
-namespace KvStore.Commands.Objects;
+namespace KvStore.Redis.Commands.Objects;
 
 /// <summary>ZADD, and ZINCRBY, which is ZADD with INCR.</summary>
 internal static class SortedAdd

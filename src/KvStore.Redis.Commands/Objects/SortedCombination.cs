@@ -1,6 +1,6 @@
 using KvStore.Core.Objects;
 
-namespace KvStore.Commands.Objects;
+namespace KvStore.Redis.Commands.Objects;
 
 /// <summary>
 /// ZUNION, ZINTER, ZDIFF and their variants. As in redis-server, the keys' types are checked before the options.

@@ -1,7 +1,7 @@
-using KvStore.Commands.Numbers;
 using KvStore.Core.Objects;
+using KvStore.Redis.Commands.Numbers;
 
-namespace KvStore.Commands.Objects;
+namespace KvStore.Redis.Commands.Objects;
 
 /// <summary>
 /// Commands on a range of a sorted set. The bounds and LIMIT are converted to ranks, so nothing outside the range is read.

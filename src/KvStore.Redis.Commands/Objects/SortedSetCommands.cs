@@ -1,9 +1,9 @@
-using KvStore.Commands.Numbers;
 using KvStore.Core.Objects;
-using static KvStore.Commands.Objects.SortedRange;
-using static KvStore.Commands.CommandFlags;
+using KvStore.Redis.Commands.Numbers;
+using static KvStore.Redis.Commands.CommandFlags;
+using static KvStore.Redis.Commands.Objects.SortedRange;
 
-namespace KvStore.Commands.Objects;
+namespace KvStore.Redis.Commands.Objects;
 
 /// <summary>Commands on sorted sets.</summary>
 internal static class SortedSetCommands

@@ -1,6 +1,6 @@
-using KvStore.Commands.Scripts.Lua;
+using KvStore.Redis.Commands.Scripts.Lua;
 
-namespace KvStore.Commands.Scripts;
+namespace KvStore.Redis.Commands.Scripts;
 
 /// <summary>
 /// Proves from a script's tokens that it uses only keys in KEYS, whatever its arguments and the stored values are. It accepts a

@@ -1,7 +1,7 @@
 using System.Buffers;
-using KvStore.Commands.Codecs;
+using KvStore.Redis.Commands.Codecs;
 
-namespace KvStore.Commands.Scripts;
+namespace KvStore.Redis.Commands.Scripts;
 
 /// <summary>
 /// All function libraries. Encoded as a reply: a list with one pair per library, its source and its registered functions.

@@ -1,7 +1,7 @@
 using System.Diagnostics.CodeAnalysis;
 using System.Text;
 
-namespace KvStore.Commands.Scripts;
+namespace KvStore.Redis.Commands.Scripts;
 
 /// <summary>A library of functions: its source, and what it registered when it was loaded. Immutable.</summary>
 internal sealed record FunctionLibrary(string Name, ReadOnlyMemory<byte> Source, IReadOnlyList<FunctionLibrary.Member> Functions)

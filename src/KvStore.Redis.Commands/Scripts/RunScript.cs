@@ -1,6 +1,6 @@
-using KvStore.Commands.Scripts.Lua;
+using KvStore.Redis.Commands.Scripts.Lua;
 
-namespace KvStore.Commands.Scripts;
+namespace KvStore.Redis.Commands.Scripts;
 
 /// <summary>
 /// Runs a script or a function. One that reaches a limit changes nothing; one that fails keeps what it has written, as in Redis.

@@ -1,13 +1,13 @@
 using System.Collections.Frozen;
 using System.Text;
-using KvStore.Commands.Accounts;
-using KvStore.Commands.Codecs;
-using KvStore.Commands.Keys;
 using KvStore.Core.Accounts;
 using KvStore.Core.Identity;
 using KvStore.Core.PubSub;
+using KvStore.Redis.Commands.Accounts;
+using KvStore.Redis.Commands.Codecs;
+using KvStore.Redis.Commands.Keys;
 
-namespace KvStore.Commands.Scripts;
+namespace KvStore.Redis.Commands.Scripts;
 
 /// <summary>Implements redis.call for one run of a script: runs commands on declared and undeclared keys.</summary>
 internal sealed class ScriptCalls(

@@ -1,6 +1,6 @@
 using System.Text;
 
-namespace KvStore.Commands.Scripts;
+namespace KvStore.Redis.Commands.Scripts;
 
 /// <summary>
 /// The self-contained script commands that are sent to the leader: <c>EVAL source numkeys key... argument...</c> and <c>FCALL

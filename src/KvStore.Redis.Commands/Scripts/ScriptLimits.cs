@@ -1,7 +1,7 @@
 using System.Diagnostics;
-using KvStore.Commands.Codecs;
+using KvStore.Redis.Commands.Codecs;
 
-namespace KvStore.Commands.Scripts;
+namespace KvStore.Redis.Commands.Scripts;
 
 /// <summary>
 /// The resource limits of a script. They are not configurable, because a script must have the same outcome on every node.

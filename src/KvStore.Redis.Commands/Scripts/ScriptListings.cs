@@ -1,9 +1,9 @@
-using KvStore.Commands.Copies;
-using KvStore.Commands.Keys;
 using KvStore.Core.Identity;
 using KvStore.Core.Placement;
+using KvStore.Redis.Commands.Copies;
+using KvStore.Redis.Commands.Keys;
 
-namespace KvStore.Commands.Scripts;
+namespace KvStore.Redis.Commands.Scripts;
 
 /// <summary>
 /// Answers KEYS and SCAN in one evaluation on copies. One owner; not thread-safe.

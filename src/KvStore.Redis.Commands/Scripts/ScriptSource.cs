@@ -1,9 +1,9 @@
 using System.Diagnostics.CodeAnalysis;
 using System.Security.Cryptography;
 using System.Text;
-using KvStore.Commands.Scripts.Lua;
+using KvStore.Redis.Commands.Scripts.Lua;
 
-namespace KvStore.Commands.Scripts;
+namespace KvStore.Redis.Commands.Scripts;
 
 /// <summary>
 /// The source of a script or function library, with its parsed shebang line: <c>#!lua flags=no-writes</c>, <c>#!lua

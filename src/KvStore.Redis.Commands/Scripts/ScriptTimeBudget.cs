@@ -1,4 +1,4 @@
-namespace KvStore.Commands.Scripts;
+namespace KvStore.Redis.Commands.Scripts;
 
 /// <summary>
 /// The time that is left for the scripts of one command: those of a transaction share it. Time is the processor time of their

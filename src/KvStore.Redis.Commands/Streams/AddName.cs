@@ -1,7 +1,7 @@
 using System.Buffers.Binary;
 using KvStore.Core.Binary;
 
-namespace KvStore.Commands.Streams;
+namespace KvStore.Redis.Commands.Streams;
 
 /// <summary>Identifies an idempotent addition by two hashes, which are stored.</summary>
 /// <param name="Producer">The hash of the producer's ID.</param>

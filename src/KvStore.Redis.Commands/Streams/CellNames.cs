@@ -1,8 +1,8 @@
 using System.Buffers.Binary;
-using KvStore.Commands.Objects;
 using KvStore.Core.Objects;
+using KvStore.Redis.Commands.Objects;
 
-namespace KvStore.Commands.Streams;
+namespace KvStore.Redis.Commands.Streams;
 
 /// <summary>
 /// The names of a stream's cells, as docs/internals/formats/objects.md#streams describes them, and lookups by prefix. The names

@@ -2,7 +2,7 @@ using KvStore.Core.Binary;
 using KvStore.Core.Causality;
 using KvStore.Core.Objects;
 
-namespace KvStore.Commands.Streams;
+namespace KvStore.Redis.Commands.Streams;
 
 /// <summary>A member of a consumer group.</summary>
 /// <param name="Name">Its name.</param>

@@ -1,6 +1,6 @@
-using KvStore.Commands.Objects;
+using KvStore.Redis.Commands.Objects;
 
-namespace KvStore.Commands.Streams;
+namespace KvStore.Redis.Commands.Streams;
 
 /// <summary>
 /// A command's view of a consumer group: its position, consumers and pending entries. One owner; not thread-safe.

@@ -1,6 +1,6 @@
-using KvStore.Commands.Objects;
+using KvStore.Redis.Commands.Objects;
 
-namespace KvStore.Commands.Streams;
+namespace KvStore.Redis.Commands.Streams;
 
 /// <summary>The commands that add, remove and list the entries of a stream.</summary>
 internal static class EntryCommands

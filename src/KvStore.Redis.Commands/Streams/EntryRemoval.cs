@@ -1,6 +1,6 @@
-using KvStore.Commands.Objects;
+using KvStore.Redis.Commands.Objects;
 
-namespace KvStore.Commands.Streams;
+namespace KvStore.Redis.Commands.Streams;
 
 /// <summary>
 /// Removes entries with regard to the groups: KEEPREF leaves an entry pending, DELREF acknowledges it in all groups, and ACKED

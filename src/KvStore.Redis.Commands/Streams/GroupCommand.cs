@@ -1,8 +1,8 @@
 using System.Collections.Immutable;
-using KvStore.Commands.Objects;
 using KvStore.Core.Objects;
+using KvStore.Redis.Commands.Objects;
 
-namespace KvStore.Commands.Streams;
+namespace KvStore.Redis.Commands.Streams;
 
 /// <summary>XGROUP: <c>subcommand key group ...</c></summary>
 internal static class GroupCommand

@@ -2,7 +2,7 @@ using System.Collections.Immutable;
 using KvStore.Core.Binary;
 using KvStore.Core.Causality;
 
-namespace KvStore.Commands.Streams;
+namespace KvStore.Redis.Commands.Streams;
 
 /// <summary>
 /// How far a consumer group has read. It is kept for each range (<see cref="IdRanges"/>), because a merge adds entries below IDs

@@ -1,4 +1,4 @@
-namespace KvStore.Commands.Streams;
+namespace KvStore.Redis.Commands.Streams;
 
 /// <summary>
 /// Computes a group's <c>entries-read</c> and <c>lag</c> by the rules of Redis, which leave them unknown in some cases. Those

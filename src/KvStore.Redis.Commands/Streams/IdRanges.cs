@@ -1,4 +1,4 @@
-namespace KvStore.Commands.Streams;
+namespace KvStore.Redis.Commands.Streams;
 
 /// <summary>
 /// Generates entry IDs so that two sides of a network partition never generate the same one. A leader that a majority of the

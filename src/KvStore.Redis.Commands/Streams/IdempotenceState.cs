@@ -1,7 +1,7 @@
 using KvStore.Core.Binary;
 using KvStore.Core.Objects;
 
-namespace KvStore.Commands.Streams;
+namespace KvStore.Redis.Commands.Streams;
 
 /// <summary>The settings and counters of a stream's <see cref="IdempotentAdds"/>.</summary>
 /// <param name="Seconds">The time for which an addition is remembered.</param>

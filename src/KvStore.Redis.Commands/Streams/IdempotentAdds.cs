@@ -1,8 +1,8 @@
-using KvStore.Commands.Objects;
 using KvStore.Core.Objects;
-using static KvStore.Commands.Streams.CellNames;
+using KvStore.Redis.Commands.Objects;
+using static KvStore.Redis.Commands.Streams.CellNames;
 
-namespace KvStore.Commands.Streams;
+namespace KvStore.Redis.Commands.Streams;
 
 /// <summary>
 /// A stream's memory of recent additions with IDMP or IDMPAUTO, and its settings. Valid within one command.

@@ -1,6 +1,6 @@
-using KvStore.Commands.Objects;
+using KvStore.Redis.Commands.Objects;
 
-namespace KvStore.Commands.Streams;
+namespace KvStore.Redis.Commands.Streams;
 
 /// <summary>The commands that acknowledge, list and claim a group's pending entries: <c>key group ...</c></summary>
 internal static class PendingCommands

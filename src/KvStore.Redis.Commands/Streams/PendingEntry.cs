@@ -2,7 +2,7 @@ using KvStore.Core.Binary;
 using KvStore.Core.Causality;
 using KvStore.Core.Objects;
 
-namespace KvStore.Commands.Streams;
+namespace KvStore.Redis.Commands.Streams;
 
 /// <summary>An entry that a group has delivered, and that is not acknowledged yet.</summary>
 /// <param name="Id">The entry's ID.</param>

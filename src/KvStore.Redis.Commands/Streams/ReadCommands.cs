@@ -1,7 +1,7 @@
-using KvStore.Commands.Objects;
 using KvStore.Core.Objects;
+using KvStore.Redis.Commands.Objects;
 
-namespace KvStore.Commands.Streams;
+namespace KvStore.Redis.Commands.Streams;
 
 /// <summary>XREAD and XREADGROUP. They reply with a null list if there is nothing to read, and never wait.</summary>
 internal static class ReadCommands

@@ -1,6 +1,6 @@
 using System.Text;
 
-namespace KvStore.Commands.Streams;
+namespace KvStore.Redis.Commands.Streams;
 
 /// <summary>Parses the IDs and subcommands in the arguments of stream commands, with the errors of Redis.</summary>
 internal static class StreamArguments

@@ -1,8 +1,8 @@
-using KvStore.Commands.Objects;
 using KvStore.Core.Objects;
-using static KvStore.Commands.CommandFlags;
+using KvStore.Redis.Commands.Objects;
+using static KvStore.Redis.Commands.CommandFlags;
 
-namespace KvStore.Commands.Streams;
+namespace KvStore.Redis.Commands.Streams;
 
 /// <summary>The definitions of the commands on streams.</summary>
 internal static class StreamCommands

@@ -1,7 +1,7 @@
-using KvStore.Commands.Objects;
 using KvStore.Core.Objects;
+using KvStore.Redis.Commands.Objects;
 
-namespace KvStore.Commands.Streams;
+namespace KvStore.Redis.Commands.Streams;
 
 /// <summary>A whole stream as Redis models it, for dumps, imports and exports. It does not depend on the cell layout.</summary>
 /// <param name="Length">The number of entries.</param>

@@ -2,7 +2,7 @@ using KvStore.Core.Binary;
 using KvStore.Core.Causality;
 using KvStore.Core.Objects;
 
-namespace KvStore.Commands.Streams;
+namespace KvStore.Redis.Commands.Streams;
 
 /// <summary>An entry of a stream.</summary>
 /// <param name="Id">Its ID.</param>

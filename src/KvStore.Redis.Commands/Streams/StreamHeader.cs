@@ -2,7 +2,7 @@ using System.Collections.Immutable;
 using KvStore.Core.Binary;
 using KvStore.Core.Causality;
 
-namespace KvStore.Commands.Streams;
+namespace KvStore.Redis.Commands.Streams;
 
 /// <summary>
 /// The counters of a stream. They are stored in a cell's name, so concurrent versions all survive a merge, and

@@ -1,8 +1,8 @@
 using System.Collections.Immutable;
 using KvStore.Core.Objects;
-using static KvStore.Commands.Streams.StreamReplies;
+using static KvStore.Redis.Commands.Streams.StreamReplies;
 
-namespace KvStore.Commands.Streams;
+namespace KvStore.Redis.Commands.Streams;
 
 /// <summary>XINFO: <c>subcommand key ...</c></summary>
 internal static class StreamInfoCommand

@@ -1,7 +1,7 @@
 using KvStore.Core.Cells;
 using KvStore.Core.Objects;
 
-namespace KvStore.Commands.Streams;
+namespace KvStore.Redis.Commands.Streams;
 
 /// <summary>
 /// Pages through a stream's entries for display. Each is a member whose name is the ID as text, and whose value has the fields.

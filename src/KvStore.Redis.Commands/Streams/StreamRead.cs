@@ -1,6 +1,6 @@
 using System.Diagnostics.CodeAnalysis;
 
-namespace KvStore.Commands.Streams;
+namespace KvStore.Redis.Commands.Streams;
 
 /// <summary>
 /// The arguments of XREAD or XREADGROUP. The commands never wait: a listener that blocks parses them with this type, and repeats

@@ -1,7 +1,7 @@
 using System.Text;
-using KvStore.Commands.Codecs;
+using KvStore.Redis.Commands.Codecs;
 
-namespace KvStore.Commands.Streams;
+namespace KvStore.Redis.Commands.Streams;
 
 /// <summary>Builds the replies of stream commands. One that grows too large throws a <see cref="RefusedException"/>.</summary>
 internal static class StreamReplies

@@ -1,6 +1,6 @@
 using KvStore.Core.Cells;
 
-namespace KvStore.Commands.Streams;
+namespace KvStore.Redis.Commands.Streams;
 
 /// <summary>The trimming options of XADD and XTRIM. Immutable once they are parsed.</summary>
 internal sealed class StreamTrim

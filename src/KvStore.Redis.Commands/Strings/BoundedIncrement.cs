@@ -1,7 +1,7 @@
-using KvStore.Commands.Expiries;
-using KvStore.Commands.Numbers;
+using KvStore.Redis.Commands.Expiries;
+using KvStore.Redis.Commands.Numbers;
 
-namespace KvStore.Commands.Strings;
+namespace KvStore.Redis.Commands.Strings;
 
 /// <summary>
 /// INCREX. It replies with the new value and the applied increment. A sum outside the bounds changes nothing, unless SATURATE

@@ -1,8 +1,8 @@
 using System.Collections;
-using KvStore.Commands.Objects;
 using KvStore.Core.Objects;
+using KvStore.Redis.Commands.Objects;
 
-namespace KvStore.Commands.Strings;
+namespace KvStore.Redis.Commands.Strings;
 
 /// <summary>LCS. Among subsequences of equal length, it returns the same one as redis-server.</summary>
 internal static class CommonSubsequence

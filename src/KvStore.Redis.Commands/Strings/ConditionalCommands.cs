@@ -1,7 +1,7 @@
 using KvStore.Core.Objects;
-using static KvStore.Commands.CommandFlags;
+using static KvStore.Redis.Commands.CommandFlags;
 
-namespace KvStore.Commands.Strings;
+namespace KvStore.Redis.Commands.Strings;
 
 /// <summary>The commands on strings with conditions, besides <see cref="Set"/>.</summary>
 internal static class ConditionalCommands

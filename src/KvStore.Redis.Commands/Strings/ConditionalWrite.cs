@@ -2,7 +2,7 @@ using KvStore.Core.Causality;
 using KvStore.Core.Objects;
 using KvStore.Core.RollingUpgrade;
 
-namespace KvStore.Commands.Strings;
+namespace KvStore.Redis.Commands.Strings;
 
 /// <summary>
 /// The sender's state machine for a conditional write, which the HTTP API and the .NET client share. The expected causal context

@@ -1,7 +1,7 @@
-using KvStore.Commands.Expiries;
 using KvStore.Core.Objects;
+using KvStore.Redis.Commands.Expiries;
 
-namespace KvStore.Commands.Strings;
+namespace KvStore.Redis.Commands.Strings;
 
 /// <summary>
 /// SET with all its options, SETEX and PSETEX. It is a type of its own because its options decide whether it reads the key: a

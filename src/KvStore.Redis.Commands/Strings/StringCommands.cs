@@ -1,10 +1,10 @@
-using KvStore.Commands.Codecs;
-using KvStore.Commands.Expiries;
-using KvStore.Commands.Objects;
 using KvStore.Core.Objects;
-using static KvStore.Commands.CommandFlags;
+using KvStore.Redis.Commands.Codecs;
+using KvStore.Redis.Commands.Expiries;
+using KvStore.Redis.Commands.Objects;
+using static KvStore.Redis.Commands.CommandFlags;
 
-namespace KvStore.Commands.Strings;
+namespace KvStore.Redis.Commands.Strings;
 
 /// <summary>Commands on a value that is a string of bytes, or an integer as text.</summary>
 internal static class StringCommands

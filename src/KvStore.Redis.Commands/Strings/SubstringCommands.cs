@@ -1,9 +1,9 @@
-using KvStore.Commands.Numbers;
-using KvStore.Commands.Objects;
 using KvStore.Core.Objects;
-using static KvStore.Commands.CommandFlags;
+using KvStore.Redis.Commands.Numbers;
+using KvStore.Redis.Commands.Objects;
+using static KvStore.Redis.Commands.CommandFlags;
 
-namespace KvStore.Commands.Strings;
+namespace KvStore.Redis.Commands.Strings;
 
 /// <summary>Commands on parts of strings, and on strings that are floating-point numbers.</summary>
 internal static class SubstringCommands

@@ -2,7 +2,7 @@ using System.Globalization;
 using System.Text;
 using KvStore.Core.Binary;
 
-namespace KvStore.Commands.Strings;
+namespace KvStore.Redis.Commands.Strings;
 
 /// <summary>The option IFEQ, IFNE, IFDEQ or IFDNE of SET and DELEX, with the value or digest that it compares.</summary>
 internal sealed record ValueCondition(string Option, ReadOnlyMemory<byte> Operand)

@@ -3,7 +3,7 @@ using KvStore.Core.Identity;
 using KvStore.Core.Objects;
 using KvStore.Core.RollingUpgrade;
 
-namespace KvStore.Commands.Strings;
+namespace KvStore.Redis.Commands.Strings;
 
 /// <summary>
 /// <c>KV.WRITEIF key ABSENT|[LIVE:]stamp expires-at|PX:milliseconds [value]</c>: writes if the key has no value, or is unchanged

@@ -1,7 +1,7 @@
-using KvStore.Commands.Codecs;
 using KvStore.Core.Leaders;
+using KvStore.Redis.Commands.Codecs;
 
-namespace KvStore.Commands.Transactions;
+namespace KvStore.Redis.Commands.Transactions;
 
 /// <summary>
 /// Consecutive commands of one connection on one key, as one request: <c>KV.SEQUENCE key command...</c>. They share a write and

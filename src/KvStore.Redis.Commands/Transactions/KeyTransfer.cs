@@ -1,10 +1,10 @@
-using KvStore.Commands.Codecs;
-using KvStore.Commands.Copies;
-using KvStore.Commands.Objects;
 using KvStore.Core.Buckets;
 using KvStore.Core.Objects;
+using KvStore.Redis.Commands.Codecs;
+using KvStore.Redis.Commands.Copies;
+using KvStore.Redis.Commands.Objects;
 
-namespace KvStore.Commands.Transactions;
+namespace KvStore.Redis.Commands.Transactions;
 
 /// <summary>MOVE or COPY, and its parts in a transaction on two databases.</summary>
 /// <param name="Source">The key in the selected database.</param>

@@ -1,6 +1,6 @@
 using KvStore.Core.Objects;
 
-namespace KvStore.Commands.Transactions;
+namespace KvStore.Redis.Commands.Transactions;
 
 /// <summary>LMOVE or one of its variants, as one command or as the parts of a transaction on two lists.</summary>
 internal sealed record ListMove(ReadOnlyMemory<byte> Source, ReadOnlyMemory<byte> Destination, bool FromRight, bool ToRight)

@@ -1,4 +1,4 @@
-namespace KvStore.Commands.Transactions;
+namespace KvStore.Redis.Commands.Transactions;
 
 /// <summary><c>KV.MARK key</c>: returns the fields of a <see cref="WatchedKey"/>, without the value.</summary>
 internal sealed record ReadMark : KeyCommand

@@ -1,6 +1,6 @@
 using KvStore.Core.Identity;
 
-namespace KvStore.Commands.Transactions;
+namespace KvStore.Redis.Commands.Transactions;
 
 /// <summary>
 /// A transaction as one <see cref="Transaction"/> for each partition. A command such as MSET or DEL is divided by key. Any other

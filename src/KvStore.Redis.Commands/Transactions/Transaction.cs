@@ -1,9 +1,9 @@
-using KvStore.Commands.Codecs;
-using KvStore.Commands.Copies;
-using KvStore.Commands.Objects;
 using KvStore.Core.Identity;
+using KvStore.Redis.Commands.Codecs;
+using KvStore.Redis.Commands.Copies;
+using KvStore.Redis.Commands.Objects;
 
-namespace KvStore.Commands.Transactions;
+namespace KvStore.Redis.Commands.Transactions;
 
 /// <summary>
 /// The commands between MULTI and EXEC, as one command: <c>KV.EXEC watched (key mark exists)... command...</c>. Replies with nil

@@ -1,4 +1,4 @@
-namespace KvStore.Commands.Transactions;
+namespace KvStore.Redis.Commands.Transactions;
 
 /// <summary>The state of a key when a client began to watch it.</summary>
 /// <param name="Key">The key.</param>

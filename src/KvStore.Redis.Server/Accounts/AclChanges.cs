@@ -1,9 +1,9 @@
-using KvStore.Commands;
 using KvStore.Core.Accounts;
 using KvStore.Node.Accounts;
 using KvStore.Node.RingOwner;
+using KvStore.Redis.Commands;
 
-namespace KvStore.Listeners.Resp.Accounts;
+namespace KvStore.Redis.Server.Accounts;
 
 /// <summary>ACL SETUSER and ACL DELUSER, which change the accounts of the whole cluster. Thread-safe.</summary>
 internal sealed class AclChanges(RespAccounts accounts)

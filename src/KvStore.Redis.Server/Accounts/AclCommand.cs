@@ -1,10 +1,10 @@
-using KvStore.Commands;
 using KvStore.Core.Accounts;
 using KvStore.Core.Placement;
-using KvStore.Listeners.Resp.Commands;
-using KvStore.Listeners.Security;
+using KvStore.Ports.Security;
+using KvStore.Redis.Commands;
+using KvStore.Redis.Server.Commands;
 
-namespace KvStore.Listeners.Resp.Accounts;
+namespace KvStore.Redis.Server.Accounts;
 
 /// <summary>ACL: the subcommands that map onto the cluster's accounts. Thread-safe.</summary>
 internal sealed class AclCommand(RespListener listener)

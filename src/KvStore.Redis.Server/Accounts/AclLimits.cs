@@ -1,7 +1,7 @@
-using KvStore.Commands;
 using KvStore.Core.Accounts;
+using KvStore.Redis.Commands;
 
-namespace KvStore.Listeners.Resp.Accounts;
+namespace KvStore.Redis.Server.Accounts;
 
 /// <summary>The limits of one ACL SETUSER. They are checked before its rules are parsed.</summary>
 internal static class AclLimits

@@ -1,8 +1,8 @@
 using System.Globalization;
-using KvStore.Commands;
-using KvStore.Listeners.Resp.Commands;
+using KvStore.Redis.Commands;
+using KvStore.Redis.Server.Commands;
 
-namespace KvStore.Listeners.Resp.Accounts;
+namespace KvStore.Redis.Server.Accounts;
 
 /// <summary>The latest denied commands and failed logins of this node's Redis connections, for ACL LOG. Thread-safe.</summary>
 internal sealed class AclLog(TimeProvider time)

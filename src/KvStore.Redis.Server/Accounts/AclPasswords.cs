@@ -1,10 +1,10 @@
 using System.Collections.Immutable;
 using System.Security.Cryptography;
 using KvStore.Core.Accounts;
-using KvStore.Listeners.Security;
 using KvStore.Node.Accounts;
+using KvStore.Ports.Security;
 
-namespace KvStore.Listeners.Resp.Accounts;
+namespace KvStore.Redis.Server.Accounts;
 
 /// <summary>Applies the rules of ACL SETUSER that add and remove passwords, in plain text or as digests. Thread-safe.</summary>
 /// <param name="hasher">Hashes new passwords.</param>

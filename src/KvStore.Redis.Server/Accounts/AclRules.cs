@@ -1,8 +1,8 @@
 using System.Text;
-using KvStore.Commands;
 using KvStore.Core.Accounts;
+using KvStore.Redis.Commands;
 
-namespace KvStore.Listeners.Resp.Accounts;
+namespace KvStore.Redis.Server.Accounts;
 
 /// <summary>Translates between accounts and the rules of ACL SETUSER.</summary>
 internal static class AclRules

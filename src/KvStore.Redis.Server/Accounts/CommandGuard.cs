@@ -1,9 +1,9 @@
 using System.Runtime.CompilerServices;
 using KvStore.Core.Accounts;
-using KvStore.Listeners.Resp.Monitoring;
 using KvStore.Node.Accounts;
+using KvStore.Redis.Server.Monitoring;
 
-namespace KvStore.Listeners.Resp.Accounts;
+namespace KvStore.Redis.Server.Accounts;
 
 /// <summary>
 /// Enforces the commands' rules: before a command starts or is queued, and for as long as it blocks or streams its reply. It

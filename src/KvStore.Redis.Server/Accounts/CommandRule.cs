@@ -1,11 +1,11 @@
-using KvStore.Commands;
-using KvStore.Commands.Accounts;
 using KvStore.Core.Accounts;
 using KvStore.Core.Buckets;
 using KvStore.Core.Identity;
-using KvStore.Listeners.Resp.Commands;
+using KvStore.Redis.Commands;
+using KvStore.Redis.Commands.Accounts;
+using KvStore.Redis.Server.Commands;
 
-namespace KvStore.Listeners.Resp.Accounts;
+namespace KvStore.Redis.Server.Accounts;
 
 /// <summary>The rights that a command or a subcommand needs. Immutable.</summary>
 /// <param name="Role">The least role; the default value if the command needs no login.</param>

@@ -1,8 +1,8 @@
 using System.Collections.Frozen;
-using KvStore.Commands;
 using KvStore.Core.Accounts;
+using KvStore.Redis.Commands;
 
-namespace KvStore.Listeners.Resp.Accounts;
+namespace KvStore.Redis.Server.Accounts;
 
 /// <summary>
 /// The rule of each command. A command of <see cref="CommandTable"/> needs its keys and the role that its flags imply. Every

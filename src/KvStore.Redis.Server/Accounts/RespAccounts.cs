@@ -1,11 +1,11 @@
 using System.Net;
 using System.Security.Cryptography.X509Certificates;
 using KvStore.Core.Accounts;
-using KvStore.Listeners.Runtime;
-using KvStore.Listeners.Security;
 using KvStore.Node.Accounts;
+using KvStore.Ports.Runtime;
+using KvStore.Ports.Security;
 
-namespace KvStore.Listeners.Resp.Accounts;
+namespace KvStore.Redis.Server.Accounts;
 
 /// <summary>The node's accounts as the Redis ports use them. Thread-safe.</summary>
 /// <param name="authenticator">Checks credentials.</param>

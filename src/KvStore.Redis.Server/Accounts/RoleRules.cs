@@ -1,6 +1,6 @@
 using KvStore.Core.Accounts;
 
-namespace KvStore.Listeners.Resp.Accounts;
+namespace KvStore.Redis.Server.Accounts;
 
 /// <summary>
 /// Recognizes the rules that allow exactly what a role allows. Redis's categories do not: the role read includes scripts and

@@ -1,4 +1,4 @@
-namespace KvStore.Listeners.Resp.Accounts;
+namespace KvStore.Redis.Server.Accounts;
 
 /// <summary>What a <see cref="CommandRule"/> requires besides a role.</summary>
 internal enum RuleScope : byte

@@ -1,7 +1,7 @@
 using KvStore.Core.Accounts;
 using KvStore.Node.Accounts;
 
-namespace KvStore.Listeners.Resp.Accounts;
+namespace KvStore.Redis.Server.Accounts;
 
 /// <summary>
 /// A connection's login. It closes the connection when the login is revoked, or when something that outlasts its command, such

@@ -1,9 +1,9 @@
 using System.Text;
-using KvStore.Commands;
 using KvStore.Core.Accounts;
 using KvStore.Core.Identity;
+using KvStore.Redis.Commands;
 
-namespace KvStore.Listeners.Resp.Accounts;
+namespace KvStore.Redis.Server.Accounts;
 
 /// <summary>The right that a command lacks, and its descriptions in Redis's words. Redis has none for a bucket.</summary>
 /// <param name="Denial">The kind of right.</param>

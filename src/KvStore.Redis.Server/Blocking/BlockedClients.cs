@@ -1,10 +1,10 @@
 using KvStore.Core.Announcements;
 using KvStore.Core.Identity;
-using KvStore.Listeners.Keys;
-using KvStore.Listeners.Runtime;
 using KvStore.Node.Announcements;
+using KvStore.Ports;
+using KvStore.Ports.Runtime;
 
-namespace KvStore.Listeners.Resp.Blocking;
+namespace KvStore.Redis.Server.Blocking;
 
 /// <summary>
 /// Connects the node's <see cref="WaitQueues"/> and <see cref="WaitLines"/> with its announcements and a timer. Thread-safe.

@@ -1,15 +1,16 @@
-using KvStore.Commands;
-using KvStore.Commands.Objects;
-using KvStore.Commands.Streams;
-using KvStore.Commands.Transactions;
 using KvStore.Core.Buckets;
 using KvStore.Core.Identity;
 using KvStore.Core.RollingUpgrade;
-using KvStore.Listeners.Keys;
-using KvStore.Listeners.Resp.Commands;
-using KvStore.Listeners.Runtime;
+using KvStore.Ports;
+using KvStore.Ports.Keys;
+using KvStore.Ports.Runtime;
+using KvStore.Redis.Commands;
+using KvStore.Redis.Commands.Objects;
+using KvStore.Redis.Commands.Streams;
+using KvStore.Redis.Commands.Transactions;
+using KvStore.Redis.Server.Commands;
 
-namespace KvStore.Listeners.Resp.Blocking;
+namespace KvStore.Redis.Server.Blocking;
 
 /// <summary>
 /// Makes the blocking pops, XREAD and XREADGROUP wait at this node, and lets them name keys that are not colocated. Thread-safe.

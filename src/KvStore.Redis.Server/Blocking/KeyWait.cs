@@ -1,12 +1,13 @@
-using KvStore.Commands;
 using KvStore.Core.Announcements;
 using KvStore.Core.Buckets;
 using KvStore.Core.Identity;
 using KvStore.Core.Latches;
-using KvStore.Listeners.Keys;
-using KvStore.Listeners.Resp.Ordering;
+using KvStore.Ports;
+using KvStore.Ports.Keys;
+using KvStore.Redis.Commands;
+using KvStore.Redis.Server.Ordering;
 
-namespace KvStore.Listeners.Resp.Blocking;
+namespace KvStore.Redis.Server.Blocking;
 
 /// <summary>The looks of one command that may wait for keys. They run one at a time.</summary>
 /// <param name="gateway">Reaches the keys' leaders.</param>

@@ -1,12 +1,13 @@
-using KvStore.Commands;
-using KvStore.Commands.Objects;
 using KvStore.Core.Announcements;
 using KvStore.Core.Buckets;
 using KvStore.Core.Identity;
 using KvStore.Core.Objects;
-using KvStore.Listeners.Keys;
+using KvStore.Ports;
+using KvStore.Ports.Keys;
+using KvStore.Redis.Commands;
+using KvStore.Redis.Commands.Objects;
 
-namespace KvStore.Listeners.Resp.Blocking;
+namespace KvStore.Redis.Server.Blocking;
 
 /// <summary>
 /// The looks of a <see cref="BlockingPop"/>. Keys that are not colocated are tried one by one, in order. It leaves the elements

@@ -1,11 +1,12 @@
 using System.Text;
-using KvStore.Commands;
-using KvStore.Commands.Streams;
 using KvStore.Core.Announcements;
 using KvStore.Core.Buckets;
-using KvStore.Listeners.Keys;
+using KvStore.Ports;
+using KvStore.Ports.Keys;
+using KvStore.Redis.Commands;
+using KvStore.Redis.Commands.Streams;
 
-namespace KvStore.Listeners.Resp.Blocking;
+namespace KvStore.Redis.Server.Blocking;
 
 /// <summary>
 /// The looks of XREAD or XREADGROUP, in which <c>$</c> has been resolved. Streams that are not colocated are read one by one, and

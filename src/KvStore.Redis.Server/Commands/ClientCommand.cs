@@ -1,7 +1,7 @@
-using KvStore.Commands;
-using KvStore.Listeners.Resp.Tracking;
+using KvStore.Redis.Commands;
+using KvStore.Redis.Server.Tracking;
 
-namespace KvStore.Listeners.Resp.Commands;
+namespace KvStore.Redis.Server.Commands;
 
 /// <summary>
 /// CLIENT and its subcommands, with which client libraries identify themselves and operators inspect connections.

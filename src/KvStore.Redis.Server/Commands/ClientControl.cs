@@ -1,6 +1,6 @@
-using KvStore.Commands;
+using KvStore.Redis.Commands;
 
-namespace KvStore.Listeners.Resp.Commands;
+namespace KvStore.Redis.Server.Commands;
 
 /// <summary>CLIENT KILL and CLIENT UNBLOCK, which act on the other connections of this node.</summary>
 internal static class ClientControl

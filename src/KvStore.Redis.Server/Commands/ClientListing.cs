@@ -1,8 +1,8 @@
 using System.Globalization;
-using KvStore.Commands;
 using KvStore.Core.PubSub;
+using KvStore.Redis.Commands;
 
-namespace KvStore.Listeners.Resp.Commands;
+namespace KvStore.Redis.Server.Commands;
 
 /// <summary>The replies to CLIENT INFO and CLIENT LIST: the fields of Redis 7.4, in its order.</summary>
 internal static class ClientListing

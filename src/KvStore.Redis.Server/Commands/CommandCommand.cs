@@ -1,9 +1,9 @@
 using System.Text;
-using KvStore.Commands;
 using KvStore.Core.Identity;
-using static KvStore.Commands.CommandTips;
+using KvStore.Redis.Commands;
+using static KvStore.Redis.Commands.CommandTips;
 
-namespace KvStore.Listeners.Resp.Commands;
+namespace KvStore.Redis.Server.Commands;
 
 /// <summary>COMMAND and its subcommands, which describe the commands to clients and redis-cli.</summary>
 internal static class CommandCommand

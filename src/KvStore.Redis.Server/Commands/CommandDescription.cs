@@ -1,7 +1,7 @@
-using KvStore.Commands;
 using KvStore.Core.Accounts;
+using KvStore.Redis.Commands;
 
-namespace KvStore.Listeners.Resp.Commands;
+namespace KvStore.Redis.Server.Commands;
 
 /// <summary>One command's entry in the replies to COMMAND INFO and COMMAND DOCS, in the format of Redis 7.</summary>
 internal static class CommandDescription

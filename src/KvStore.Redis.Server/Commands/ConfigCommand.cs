@@ -1,13 +1,13 @@
 using System.Globalization;
 using System.Text;
-using KvStore.Commands;
-using KvStore.Commands.Keys;
 using KvStore.Core.Identity;
-using KvStore.Listeners.Keys;
-using KvStore.Listeners.Resp.Monitoring;
-using static KvStore.Listeners.Resp.Commands.ConfigParameter;
+using KvStore.Ports.Keys;
+using KvStore.Redis.Commands;
+using KvStore.Redis.Commands.Keys;
+using KvStore.Redis.Server.Monitoring;
+using static KvStore.Redis.Server.Commands.ConfigParameter;
 
-namespace KvStore.Listeners.Resp.Commands;
+namespace KvStore.Redis.Server.Commands;
 
 /// <summary>
 /// CONFIG GET and SET. Only parameters with a truthful value are reported. Without <c>databases</c>, a .NET client assumes that

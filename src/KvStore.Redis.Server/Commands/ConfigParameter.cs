@@ -1,8 +1,8 @@
 using System.Globalization;
 using System.Text;
-using KvStore.Commands;
+using KvStore.Redis.Commands;
 
-namespace KvStore.Listeners.Resp.Commands;
+namespace KvStore.Redis.Server.Commands;
 
 /// <summary>A parameter of CONFIG GET and CONFIG SET.</summary>
 /// <param name="Name">The name in lower case.</param>

@@ -1,9 +1,9 @@
-using KvStore.Commands;
 using KvStore.Core.Accounts;
-using static KvStore.Commands.CommandFlags;
-using static KvStore.Listeners.Resp.RespCommandGroup;
+using KvStore.Redis.Commands;
+using static KvStore.Redis.Commands.CommandFlags;
+using static KvStore.Redis.Server.RespCommandGroup;
 
-namespace KvStore.Listeners.Resp.Commands;
+namespace KvStore.Redis.Server.Commands;
 
 /// <summary>Commands on the connection itself: authentication, protocol version and bucket selection.</summary>
 internal static class ConnectionCommands

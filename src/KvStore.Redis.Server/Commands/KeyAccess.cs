@@ -1,9 +1,10 @@
-using KvStore.Commands;
-using KvStore.Commands.Accounts;
 using KvStore.Core.Identity;
-using KvStore.Listeners.Keys;
+using KvStore.Ports.Keys;
+using KvStore.Ports.Transactions;
+using KvStore.Redis.Commands;
+using KvStore.Redis.Commands.Accounts;
 
-namespace KvStore.Listeners.Resp.Commands;
+namespace KvStore.Redis.Server.Commands;
 
 /// <summary>
 /// Runs Redis commands on their keys: finds the bucket, validates keys and sizes, and converts problems to RESP errors.

@@ -1,11 +1,14 @@
-using KvStore.Commands;
-using KvStore.Commands.Codecs;
-using KvStore.Commands.Transactions;
 using KvStore.Core.Identity;
 using KvStore.Core.Transactions;
-using KvStore.Listeners.Runtime;
+using KvStore.Ports;
+using KvStore.Ports.Keys;
+using KvStore.Ports.Runtime;
+using KvStore.Ports.Transactions;
+using KvStore.Redis.Commands;
+using KvStore.Redis.Commands.Codecs;
+using KvStore.Redis.Commands.Transactions;
 
-namespace KvStore.Listeners.Keys;
+namespace KvStore.Redis.Server.Commands;
 
 /// <summary>Moves or copies a key to another bucket in one transaction. Thread-safe.</summary>
 internal sealed class KeyMover(KeyValueGateway gateway)

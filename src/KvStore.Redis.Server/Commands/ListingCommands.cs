@@ -1,14 +1,14 @@
-using KvStore.Commands;
-using KvStore.Commands.Keys;
 using KvStore.Core.Accounts;
 using KvStore.Core.Buckets;
 using KvStore.Core.Identity;
 using KvStore.Core.Placement;
-using KvStore.Listeners.Keys;
-using KvStore.Listeners.Requests;
-using static KvStore.Commands.CommandTips;
+using KvStore.Ports.Keys;
+using KvStore.Ports.Requests;
+using KvStore.Redis.Commands;
+using KvStore.Redis.Commands.Keys;
+using static KvStore.Redis.Commands.CommandTips;
 
-namespace KvStore.Listeners.Resp.Commands;
+namespace KvStore.Redis.Server.Commands;
 
 /// <summary>Commands on a whole bucket, across the cluster. Listings have only the keys that the account may read.</summary>
 internal static class ListingCommands

@@ -1,9 +1,9 @@
 using System.Globalization;
 using KvStore.Core.Accounts;
 using KvStore.Core.Buckets;
-using KvStore.Listeners.Keys;
+using KvStore.Ports.Keys;
 
-namespace KvStore.Listeners.Resp.Commands;
+namespace KvStore.Redis.Server.Commands;
 
 /// <summary>
 /// Maps <c>maxmemory</c> and <c>maxmemory-policy</c> onto the size limit of the selected bucket. Changing them needs a setting:

@@ -1,9 +1,9 @@
 using System.Globalization;
-using KvStore.Commands;
-using KvStore.Listeners.Resp.Pushes;
-using static KvStore.Commands.CommandTips;
+using KvStore.Redis.Commands;
+using KvStore.Redis.Server.Pushes;
+using static KvStore.Redis.Commands.CommandTips;
 
-namespace KvStore.Listeners.Resp.Commands;
+namespace KvStore.Redis.Server.Commands;
 
 /// <summary>
 /// The commands of monitoring tools. LATENCY replies as a redis-server with the latency monitor disabled; command latencies are

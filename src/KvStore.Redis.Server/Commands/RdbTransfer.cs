@@ -1,18 +1,18 @@
 using System.Runtime.CompilerServices;
-using KvStore.Commands;
-using KvStore.Commands.Calls;
-using KvStore.Commands.Dumps;
-using KvStore.Commands.Scripts;
 using KvStore.Core.Accounts;
 using KvStore.Core.Buckets;
 using KvStore.Core.Identity;
 using KvStore.Core.Journals;
 using KvStore.Core.Placement;
 using KvStore.Data;
-using KvStore.Listeners.Keys;
-using KvStore.Listeners.Resp.Scripts;
+using KvStore.Ports.Keys;
+using KvStore.Redis.Commands;
+using KvStore.Redis.Commands.Calls;
+using KvStore.Redis.Commands.Dumps;
+using KvStore.Redis.Commands.Scripts;
+using KvStore.Redis.Server.Scripts;
 
-namespace KvStore.Listeners.Resp.Commands;
+namespace KvStore.Redis.Server.Commands;
 
 /// <summary>
 /// Scans the databases of a connection into an RDB file. Keys are read only as fast as the client takes the chunks. A read that

@@ -1,6 +1,6 @@
-using KvStore.Commands;
+using KvStore.Redis.Commands;
 
-namespace KvStore.Listeners.Resp.Commands;
+namespace KvStore.Redis.Server.Commands;
 
 /// <summary>Unsupported Redis commands. Each returns the reason, which is more helpful than "unknown command".</summary>
 internal static class RefusedCommands

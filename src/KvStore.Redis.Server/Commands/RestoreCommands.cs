@@ -1,8 +1,8 @@
-using KvStore.Commands;
-using KvStore.Commands.Dumps;
-using KvStore.Listeners.Keys;
+using KvStore.Ports.Keys;
+using KvStore.Redis.Commands;
+using KvStore.Redis.Commands.Dumps;
 
-namespace KvStore.Listeners.Resp.Commands;
+namespace KvStore.Redis.Server.Commands;
 
 /// <summary>
 /// RESTORE, and RESTORE-ASKING, which a Redis Cluster node sends instead. MIGRATE sends one per key and relays an error without

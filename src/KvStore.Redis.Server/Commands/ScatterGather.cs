@@ -1,8 +1,9 @@
-using KvStore.Commands;
 using KvStore.Core.Identity;
-using KvStore.Listeners.Keys;
+using KvStore.Ports.Keys;
+using KvStore.Ports.Transactions;
+using KvStore.Redis.Commands;
 
-namespace KvStore.Listeners.Resp.Commands;
+namespace KvStore.Redis.Server.Commands;
 
 /// <summary>
 /// Runs a <see cref="ScatterCommand"/>, such as MGET or DEL, atomically. A read of an available bucket first tries a

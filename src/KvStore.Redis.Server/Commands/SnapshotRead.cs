@@ -1,16 +1,17 @@
-using KvStore.Commands;
 using KvStore.Core.Calls;
 using KvStore.Core.Causality;
 using KvStore.Core.Coordination;
 using KvStore.Core.Identity;
 using KvStore.Core.Objects;
-using KvStore.Listeners.Keys;
-using KvStore.Listeners.Requests;
 using KvStore.Node.Sending;
+using KvStore.Ports;
+using KvStore.Ports.Keys;
+using KvStore.Ports.Requests;
+using KvStore.Redis.Commands;
 using KvStore.Transport.Loop;
 using KvStore.Wire;
 
-namespace KvStore.Listeners.Resp.Commands;
+namespace KvStore.Redis.Server.Commands;
 
 /// <summary>
 /// Reads keys of an available bucket as they were at one moment, without reserving them. It reads all keys in the rounds that

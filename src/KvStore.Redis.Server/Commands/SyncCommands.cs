@@ -1,11 +1,11 @@
 using System.Runtime.CompilerServices;
 using System.Text;
-using KvStore.Commands;
 using KvStore.Core.Buckets;
-using KvStore.Listeners.Keys;
-using KvStore.Listeners.Security;
+using KvStore.Ports.Keys;
+using KvStore.Ports.Security;
+using KvStore.Redis.Commands;
 
-namespace KvStore.Listeners.Resp.Commands;
+namespace KvStore.Redis.Server.Commands;
 
 /// <summary>The options of REPLCONF that a client must set before SYNC.</summary>
 [Flags]

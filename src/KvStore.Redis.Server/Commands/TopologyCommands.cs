@@ -1,8 +1,8 @@
-using KvStore.Commands;
-using KvStore.Listeners.Resp.Slots;
-using static KvStore.Commands.CommandTips;
+using KvStore.Redis.Commands;
+using KvStore.Redis.Server.Slots;
+using static KvStore.Redis.Commands.CommandTips;
 
-namespace KvStore.Listeners.Resp.Commands;
+namespace KvStore.Redis.Server.Commands;
 
 /// <summary>
 /// Commands for topology discovery. A node presents itself as a standalone server on the Redis port, and as a Redis Cluster

@@ -1,14 +1,15 @@
-using KvStore.Commands;
-using KvStore.Commands.Codecs;
-using KvStore.Commands.Transactions;
 using KvStore.Core.Accounts;
 using KvStore.Core.Calls;
 using KvStore.Core.Identity;
 using KvStore.Core.Objects;
-using KvStore.Listeners.Keys;
-using KvStore.Listeners.Resp.Tracking;
+using KvStore.Ports.Keys;
+using KvStore.Ports.Transactions;
+using KvStore.Redis.Commands;
+using KvStore.Redis.Commands.Codecs;
+using KvStore.Redis.Commands.Transactions;
+using KvStore.Redis.Server.Tracking;
 
-namespace KvStore.Listeners.Resp.Commands;
+namespace KvStore.Redis.Server.Commands;
 
 /// <summary>
 /// WATCH, MULTI and EXEC. The connection queues the commands (<see cref="RespTransaction"/>), and EXEC runs them as one command

@@ -1,13 +1,12 @@
-using KvStore.Commands;
-using KvStore.Commands.Transactions;
 using KvStore.Core.Accounts;
 using KvStore.Core.Buckets;
 using KvStore.Core.Identity;
 using KvStore.Core.RollingUpgrade;
-using KvStore.Listeners.Keys;
-using KvStore.Listeners.Resp.Accounts;
+using KvStore.Redis.Commands;
+using KvStore.Redis.Commands.Transactions;
+using KvStore.Redis.Server.Accounts;
 
-namespace KvStore.Listeners.Resp.Commands;
+namespace KvStore.Redis.Server.Commands;
 
 /// <summary>Lets MOVE and COPY reach another database. Thread-safe.</summary>
 internal sealed class TransferCommands(KeyAccess keys)

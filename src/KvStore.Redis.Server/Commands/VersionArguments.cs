@@ -1,14 +1,14 @@
 using System.Buffers.Text;
 using System.Text;
-using KvStore.Commands;
-using KvStore.Commands.Expiries;
 using KvStore.Core.Buckets;
 using KvStore.Core.Coordination;
 using KvStore.Core.Identity;
 using KvStore.Core.StrongCalls;
-using KvStore.Listeners.Keys;
+using KvStore.Ports.Keys;
+using KvStore.Redis.Commands;
+using KvStore.Redis.Commands.Expiries;
 
-namespace KvStore.Listeners.Resp.Commands;
+namespace KvStore.Redis.Server.Commands;
 
 /// <summary>The options that KV.GET, KV.PUT and KV.DEL share; each may be given once, in any order and case.</summary>
 internal static class VersionArguments

@@ -1,10 +1,10 @@
 using System.Buffers.Text;
-using KvStore.Commands;
 using KvStore.Core.Calls;
 using KvStore.Core.StrongCalls;
-using KvStore.Listeners.Keys;
+using KvStore.Ports.Keys;
+using KvStore.Redis.Commands;
 
-namespace KvStore.Listeners.Resp.Commands;
+namespace KvStore.Redis.Server.Commands;
 
 /// <summary>
 /// KvStore's own commands, which expose versions. KV.GET returns all siblings and the causal context. KV.PUT and KV.DEL take that

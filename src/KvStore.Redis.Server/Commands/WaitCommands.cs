@@ -1,7 +1,7 @@
-using KvStore.Commands;
-using KvStore.Listeners.Keys;
+using KvStore.Ports.Keys;
+using KvStore.Redis.Commands;
 
-namespace KvStore.Listeners.Resp.Commands;
+namespace KvStore.Redis.Server.Commands;
 
 /// <summary>
 /// WAIT and WAITAOF. A write is acknowledged only when its quorum has it, so they wait for the connection's earlier commands, and

@@ -1,7 +1,7 @@
-using KvStore.Listeners.Runtime;
 using KvStore.Node;
+using KvStore.Ports.Runtime;
 
-namespace KvStore.Listeners.Resp.Failover;
+namespace KvStore.Redis.Server.Failover;
 
 /// <summary>
 /// Leads Redis clients to a healthy node: it announces the events of Sentinel, and disconnects the clients that this node cannot

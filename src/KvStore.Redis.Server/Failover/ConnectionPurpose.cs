@@ -1,6 +1,6 @@
-using KvStore.Listeners.Runtime;
+using KvStore.Ports.Runtime;
 
-namespace KvStore.Listeners.Resp.Failover;
+namespace KvStore.Redis.Server.Failover;
 
 /// <summary>
 /// Tells from a connection's commands whether its client expects a sentinel. StackExchange.Redis sends SENTINEL MASTERS and INFO

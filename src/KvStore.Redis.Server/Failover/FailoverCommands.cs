@@ -1,8 +1,8 @@
-using KvStore.Commands;
-using KvStore.Listeners.Resp.Commands;
-using KvStore.Listeners.Resp.Slots;
+using KvStore.Redis.Commands;
+using KvStore.Redis.Server.Commands;
+using KvStore.Redis.Server.Slots;
 
-namespace KvStore.Listeners.Resp.Failover;
+namespace KvStore.Redis.Server.Failover;
 
 /// <summary>The commands with which clients find a healthy node: SENTINEL, and PING as a health check. Thread-safe.</summary>
 internal sealed class FailoverCommands(RespListener listener)

@@ -1,8 +1,8 @@
 using System.Text;
 using KvStore.Core.PubSub;
-using KvStore.Listeners.Resp.Slots;
+using KvStore.Redis.Server.Slots;
 
-namespace KvStore.Listeners.Resp.Failover;
+namespace KvStore.Redis.Server.Failover;
 
 /// <summary>
 /// Describes a change of the <see cref="SentinelView"/> in the events of Redis Sentinel. Pure.

@@ -1,7 +1,7 @@
-using KvStore.Listeners.Resp.Slots;
 using KvStore.Node;
+using KvStore.Redis.Server.Slots;
 
-namespace KvStore.Listeners.Resp.Failover;
+namespace KvStore.Redis.Server.Failover;
 
 /// <summary>
 /// The cluster as Sentinel clients see it. The master is the ready node with the lowest id, so the nodes agree without an

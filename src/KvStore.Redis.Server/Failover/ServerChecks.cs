@@ -1,6 +1,6 @@
 using KvStore.Core.PubSub;
 
-namespace KvStore.Listeners.Resp.Failover;
+namespace KvStore.Redis.Server.Failover;
 
 /// <summary>
 /// Decides when to ask StackExchange.Redis to check its servers. It ignores a new master that it already knows as a replica, and

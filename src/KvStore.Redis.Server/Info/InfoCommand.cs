@@ -1,13 +1,13 @@
 using System.Globalization;
-using KvStore.Commands;
 using KvStore.Core.Accounts;
 using KvStore.Core.Buckets;
 using KvStore.Core.Counting;
 using KvStore.Core.Identity;
-using KvStore.Listeners.Resp.Commands;
-using KvStore.Listeners.Resp.Scripts;
+using KvStore.Redis.Commands;
+using KvStore.Redis.Server.Commands;
+using KvStore.Redis.Server.Scripts;
 
-namespace KvStore.Listeners.Resp.Info;
+namespace KvStore.Redis.Server.Info;
 
 /// <summary>INFO: every section of Redis 7.4, and one for KvStore. Only requested sections are computed. Thread-safe.</summary>
 internal sealed class InfoCommand(

@@ -1,7 +1,7 @@
 using System.Globalization;
 using System.Text;
 
-namespace KvStore.Listeners.Resp.Info;
+namespace KvStore.Redis.Server.Info;
 
 /// <summary>Builds the text of one INFO reply, with Redis's number formats.</summary>
 internal sealed class InfoText

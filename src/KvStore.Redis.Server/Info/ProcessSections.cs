@@ -1,11 +1,12 @@
 using System.Diagnostics;
 using System.Runtime.InteropServices;
 using KvStore.Core.Buckets;
-using KvStore.Listeners.Resp.Commands;
-using KvStore.Listeners.Resp.Scripts;
-using KvStore.Listeners.Runtime;
+using KvStore.Ports;
+using KvStore.Ports.Runtime;
+using KvStore.Redis.Server.Commands;
+using KvStore.Redis.Server.Scripts;
 
-namespace KvStore.Listeners.Resp.Info;
+namespace KvStore.Redis.Server.Info;
 
 /// <summary>The sections of INFO that describe the node's process. Thread-safe.</summary>
 internal sealed class ProcessSections(ListenerRuntime runtime)

@@ -1,10 +1,10 @@
 using System.Globalization;
 using KvStore.Core.PubSub;
-using KvStore.Listeners.Resp.Statistics;
-using KvStore.Listeners.Resp.Tracking;
 using KvStore.Node.PubSub;
+using KvStore.Redis.Server.Statistics;
+using KvStore.Redis.Server.Tracking;
 
-namespace KvStore.Listeners.Resp.Info;
+namespace KvStore.Redis.Server.Info;
 
 /// <summary>The sections of INFO that describe the node's Redis connections and their commands.</summary>
 internal static class TrafficSections

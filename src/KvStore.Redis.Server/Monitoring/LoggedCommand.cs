@@ -1,8 +1,8 @@
 using System.Text;
 using KvStore.Core.Accounts;
-using KvStore.Listeners.Resp.Accounts;
+using KvStore.Redis.Server.Accounts;
 
-namespace KvStore.Listeners.Resp.Monitoring;
+namespace KvStore.Redis.Server.Monitoring;
 
 /// <summary>Prepares a command for SLOWLOG, MONITOR and the audit log: without secrets, and of a bounded size.</summary>
 internal static class LoggedCommand

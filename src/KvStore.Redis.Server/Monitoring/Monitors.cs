@@ -2,9 +2,9 @@ using System.Collections.Immutable;
 using System.Globalization;
 using System.Text;
 using KvStore.Core.Accounts;
-using KvStore.Listeners.Resp.Pushes;
+using KvStore.Redis.Server.Pushes;
 
-namespace KvStore.Listeners.Resp.Monitoring;
+namespace KvStore.Redis.Server.Monitoring;
 
 /// <summary>The connections that have sent MONITOR. Each is pushed a line for every command that starts. Thread-safe.</summary>
 internal sealed class Monitors

@@ -1,7 +1,7 @@
 using System.Text;
 using KvStore.Wire;
 
-namespace KvStore.Listeners.Resp.Monitoring;
+namespace KvStore.Redis.Server.Monitoring;
 
 /// <summary>
 /// The latest slow commands of a node's connections. Under load most commands are slow, so a small one is kept as it is, and

@@ -2,7 +2,7 @@ using KvStore.Core.Latches;
 using KvStore.Node.Latches;
 using KvStore.Transport.Loop;
 
-namespace KvStore.Listeners.Resp.Ordering;
+namespace KvStore.Redis.Server.Ordering;
 
 /// <summary>The latches of one attempt of a blocking command, which must not hold any while it is blocked.</summary>
 internal sealed class AwaitedLatches(NodeLatches latches, IWorkQueue queue) : ILatchHolder, IThreadPoolWorkItem, IDisposable

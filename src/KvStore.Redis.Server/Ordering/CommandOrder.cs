@@ -1,9 +1,9 @@
 using System.Runtime.InteropServices;
 using KvStore.Core.Placement;
-using KvStore.Listeners.Keys;
-using static KvStore.Listeners.Resp.Ordering.CommandScope;
+using KvStore.Ports.Keys;
+using static KvStore.Redis.Server.Ordering.CommandScope;
 
-namespace KvStore.Listeners.Resp.Ordering;
+namespace KvStore.Redis.Server.Ordering;
 
 /// <summary>
 /// Starts a list of commands so that each key sees them in order. A command waits for the last one on each of its keys, and for

@@ -1,12 +1,12 @@
 using System.Runtime.InteropServices;
 using KvStore.Core.Latches;
 using KvStore.Core.Placement;
-using KvStore.Listeners.Keys;
 using KvStore.Node.Latches;
+using KvStore.Ports.Keys;
 using KvStore.Transport.Loop;
-using static KvStore.Listeners.Resp.Ordering.CommandScope;
+using static KvStore.Redis.Server.Ordering.CommandScope;
 
-namespace KvStore.Listeners.Resp.Ordering;
+namespace KvStore.Redis.Server.Ordering;
 
 /// <summary>
 /// Divides one connection's commands into <see cref="PipelineRun"/>s, and starts each when the previous one is <em>placed</em>:

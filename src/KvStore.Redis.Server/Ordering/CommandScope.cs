@@ -1,9 +1,9 @@
-using KvStore.Commands;
 using KvStore.Core.Buckets;
 using KvStore.Core.Placement;
-using KvStore.Listeners.Keys;
+using KvStore.Ports.Transactions;
+using KvStore.Redis.Commands;
 
-namespace KvStore.Listeners.Resp.Ordering;
+namespace KvStore.Redis.Server.Ordering;
 
 /// <summary>What a command may touch, which decides the commands that can run beside it.</summary>
 /// <param name="Company">The commands with which it can share a run.</param>

@@ -1,6 +1,6 @@
 using KvStore.Core.PartitionLogs;
 
-namespace KvStore.Listeners.Resp.Ordering;
+namespace KvStore.Redis.Server.Ordering;
 
 /// <summary>The time after which a command is refused instead of waiting for the memory of its reply. Immutable.</summary>
 /// <param name="time">The clock.</param>

@@ -1,11 +1,11 @@
 using System.Runtime.InteropServices;
 using KvStore.Core.Latches;
-using KvStore.Listeners.Keys;
 using KvStore.Node.Latches;
+using KvStore.Ports.Transactions;
 using KvStore.Transport.Loop;
-using static KvStore.Listeners.Resp.Ordering.CommandScope;
+using static KvStore.Redis.Server.Ordering.CommandScope;
 
-namespace KvStore.Listeners.Resp.Ordering;
+namespace KvStore.Redis.Server.Ordering;
 
 /// <summary>
 /// Consecutive commands of one connection that start together. If some of them run concurrently, it first latches their keys at

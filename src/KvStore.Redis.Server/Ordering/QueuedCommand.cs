@@ -1,8 +1,8 @@
 using KvStore.Core.Latches;
 using KvStore.Core.Placement;
-using static KvStore.Listeners.Resp.Ordering.CommandScope;
+using static KvStore.Redis.Server.Ordering.CommandScope;
 
-namespace KvStore.Listeners.Resp.Ordering;
+namespace KvStore.Redis.Server.Ordering;
 
 /// <summary>A command that has been read, with all that is needed to start it later.</summary>
 internal sealed class QueuedCommand(PipelinedCommand command, RespCommandInfo info, in RespRequest request, CommandScope scope)

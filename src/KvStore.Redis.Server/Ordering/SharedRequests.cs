@@ -1,9 +1,9 @@
-using KvStore.Commands;
 using KvStore.Core.Identity;
-using KvStore.Listeners.Keys;
-using KvStore.Listeners.Requests;
+using KvStore.Ports.Keys;
+using KvStore.Ports.Requests;
+using KvStore.Redis.Commands;
 
-namespace KvStore.Listeners.Resp.Ordering;
+namespace KvStore.Redis.Server.Ordering;
 
 /// <summary>
 /// Sends consecutive commands on one key to its leader together, instead of each waiting for the sync of the one before.

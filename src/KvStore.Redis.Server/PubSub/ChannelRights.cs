@@ -1,12 +1,12 @@
 using System.Text;
-using KvStore.Commands;
 using KvStore.Core.Accounts;
 using KvStore.Core.Buckets;
 using KvStore.Core.Identity;
 using KvStore.Core.PubSub;
-using KvStore.Listeners.Keys;
+using KvStore.Ports.Keys;
+using KvStore.Redis.Commands;
 
-namespace KvStore.Listeners.Resp.PubSub;
+namespace KvStore.Redis.Server.PubSub;
 
 /// <summary>
 /// Decides which channels and messages an account sees. A keyspace notification names a key, so it also needs the right to read

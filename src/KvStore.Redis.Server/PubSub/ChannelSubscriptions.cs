@@ -1,6 +1,6 @@
 using KvStore.Core.PubSub;
 
-namespace KvStore.Listeners.Resp.PubSub;
+namespace KvStore.Redis.Server.PubSub;
 
 /// <summary>One connection's subscriptions. Only <see cref="Subscribers"/> changes them; any thread may read a count.</summary>
 internal sealed class ChannelSubscriptions

@@ -1,12 +1,12 @@
 using System.Buffers;
-using KvStore.Commands;
 using KvStore.Core.Identity;
 using KvStore.Core.PubSub;
-using KvStore.Listeners.Resp.Commands;
-using KvStore.Listeners.Resp.Pushes;
 using KvStore.Node.PubSub;
+using KvStore.Redis.Commands;
+using KvStore.Redis.Server.Commands;
+using KvStore.Redis.Server.Pushes;
 
-namespace KvStore.Listeners.Resp.PubSub;
+namespace KvStore.Redis.Server.PubSub;
 
 /// <summary>
 /// The commands of publish/subscribe. Channels belong to no bucket and no node, so the cluster port redirects none of them.

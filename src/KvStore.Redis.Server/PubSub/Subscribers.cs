@@ -1,10 +1,9 @@
-using KvStore.Commands;
 using KvStore.Core.Accounts;
 using KvStore.Core.PubSub;
-using KvStore.Listeners.Resp.Pushes;
 using KvStore.Node.PubSub;
+using KvStore.Redis.Server.Pushes;
 
-namespace KvStore.Listeners.Resp.PubSub;
+namespace KvStore.Redis.Server.PubSub;
 
 /// <summary>
 /// The subscriptions of this node's connections. It pushes messages to them, and reports their numbers to the hub. Thread-safe.

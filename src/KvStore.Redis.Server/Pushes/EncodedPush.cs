@@ -1,6 +1,6 @@
 using System.Buffers;
 
-namespace KvStore.Listeners.Resp.Pushes;
+namespace KvStore.Redis.Server.Pushes;
 
 /// <summary>
 /// An out-of-band message for any number of connections. It is encoded at most once for each protocol version. Thread-safe.

@@ -1,4 +1,4 @@
-namespace KvStore.Listeners.Resp.Pushes;
+namespace KvStore.Redis.Server.Pushes;
 
 /// <summary>
 /// What a command does to a connection's pushes. Such a command changes the session before it first waits, so the next one of its

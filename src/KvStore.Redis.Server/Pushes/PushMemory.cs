@@ -1,7 +1,7 @@
 using System.Collections.Concurrent;
 using KvStore.Node.Memory;
 
-namespace KvStore.Listeners.Resp.Pushes;
+namespace KvStore.Redis.Server.Pushes;
 
 /// <summary>
 /// The memory of the unsent pushes of all connections, which is part of the node's <see cref="RequestMemory"/>. A message that

@@ -1,6 +1,6 @@
 using KvStore.Transport.Loop;
 
-namespace KvStore.Listeners.Resp.Pushes;
+namespace KvStore.Redis.Server.Pushes;
 
 /// <summary>
 /// The unsent pushes of one connection. Any thread may add one; the connection's reply writer takes them.

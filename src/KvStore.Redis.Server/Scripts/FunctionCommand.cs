@@ -1,11 +1,11 @@
 using System.Text;
-using KvStore.Commands;
-using KvStore.Commands.Scripts;
 using KvStore.Core.Identity;
-using KvStore.Listeners.Keys;
-using static KvStore.Commands.CommandTips;
+using KvStore.Ports.Keys;
+using KvStore.Redis.Commands;
+using KvStore.Redis.Commands.Scripts;
+using static KvStore.Redis.Commands.CommandTips;
 
-namespace KvStore.Listeners.Resp.Scripts;
+namespace KvStore.Redis.Server.Scripts;
 
 /// <summary>FUNCTION: loads, lists and deletes libraries. Thread-safe.</summary>
 internal sealed class FunctionCommand(StoredFunctions stored, KeySpaces spaces)

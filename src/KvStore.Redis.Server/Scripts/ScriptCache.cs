@@ -1,7 +1,7 @@
-using KvStore.Commands;
-using KvStore.Commands.Scripts;
+using KvStore.Redis.Commands;
+using KvStore.Redis.Commands.Scripts;
 
-namespace KvStore.Listeners.Resp.Scripts;
+namespace KvStore.Redis.Server.Scripts;
 
 /// <summary>An LRU cache of the scripts that clients have sent to this node, keyed by SHA-1. Thread-safe.</summary>
 internal sealed class ScriptCache

@@ -1,13 +1,13 @@
-using KvStore.Commands;
-using KvStore.Commands.Scripts;
-using KvStore.Listeners.Keys;
-using KvStore.Listeners.Resp.Commands;
-using KvStore.Listeners.Resp.Tracking;
-using KvStore.Listeners.Runtime;
 using KvStore.Node.Routing;
-using static KvStore.Commands.CommandTips;
+using KvStore.Ports.Keys;
+using KvStore.Ports.Runtime;
+using KvStore.Redis.Commands;
+using KvStore.Redis.Commands.Scripts;
+using KvStore.Redis.Server.Commands;
+using KvStore.Redis.Server.Tracking;
+using static KvStore.Redis.Commands.CommandTips;
 
-namespace KvStore.Listeners.Resp.Scripts;
+namespace KvStore.Redis.Server.Scripts;
 
 /// <summary>
 /// EVAL, FCALL and related commands. The listener looks up the source and sends it with the command, so leaders need not know any

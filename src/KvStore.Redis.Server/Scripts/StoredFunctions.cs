@@ -1,11 +1,11 @@
 using System.Text;
-using KvStore.Commands;
-using KvStore.Commands.Scripts;
 using KvStore.Core.Buckets;
 using KvStore.Core.Identity;
-using KvStore.Listeners.Keys;
+using KvStore.Ports.Keys;
+using KvStore.Redis.Commands;
+using KvStore.Redis.Commands.Scripts;
 
-namespace KvStore.Listeners.Resp.Scripts;
+namespace KvStore.Redis.Server.Scripts;
 
 /// <summary>
 /// The cluster's function libraries. They are one value in an internal bucket, and so are replicated, moved and repaired like any

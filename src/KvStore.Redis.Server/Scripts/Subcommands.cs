@@ -1,4 +1,4 @@
-namespace KvStore.Listeners.Resp.Scripts;
+namespace KvStore.Redis.Server.Scripts;
 
 /// <summary>Helpers shared by SCRIPT and FUNCTION.</summary>
 internal static class Subcommands

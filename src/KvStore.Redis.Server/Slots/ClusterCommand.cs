@@ -2,7 +2,7 @@ using System.Globalization;
 using System.Text;
 using KvStore.Core.Placement;
 
-namespace KvStore.Listeners.Resp.Slots;
+namespace KvStore.Redis.Server.Slots;
 
 /// <summary>
 /// CLUSTER on the cluster port, in the formats of Redis 7. Each node is a master. Unreachable nodes are omitted: their slots

@@ -1,7 +1,7 @@
-using KvStore.Commands;
-using KvStore.Listeners.Resp.Commands;
+using KvStore.Redis.Commands;
+using KvStore.Redis.Server.Commands;
 
-namespace KvStore.Listeners.Resp.Slots;
+namespace KvStore.Redis.Server.Slots;
 
 /// <summary>The additional state of a connection to the cluster port. Owner: that connection's reader.</summary>
 internal sealed class SlotClient(SlotDirectory directory)

@@ -2,7 +2,7 @@ using System.Globalization;
 using KvStore.Core.Identity;
 using KvStore.Core.Placement;
 
-namespace KvStore.Listeners.Resp.Slots;
+namespace KvStore.Redis.Server.Slots;
 
 /// <summary>
 /// Keeps the cluster port's <see cref="SlotView"/> up to date, and decides when to redirect a client. Any node can serve any key,

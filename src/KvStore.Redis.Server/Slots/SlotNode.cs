@@ -1,7 +1,7 @@
 using System.Globalization;
 using KvStore.Core.Identity;
 
-namespace KvStore.Listeners.Resp.Slots;
+namespace KvStore.Redis.Server.Slots;
 
 /// <summary>A node as presented to Redis Cluster and Sentinel clients. As in Redis, an IPv6 address has no brackets.</summary>
 internal sealed record SlotNode(NodeId Id, string Host, int Port)

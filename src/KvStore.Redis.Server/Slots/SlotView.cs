@@ -1,7 +1,7 @@
 using KvStore.Core.Identity;
 using KvStore.Core.Placement;
 
-namespace KvStore.Listeners.Resp.Slots;
+namespace KvStore.Redis.Server.Slots;
 
 /// <summary>
 /// The cluster as this node presents it to Redis Cluster clients. Valid until the ring or the set of reachable or slow nodes

@@ -1,6 +1,6 @@
 using System.IO.Pipelines;
 
-namespace KvStore.Listeners.Resp.Sockets;
+namespace KvStore.Redis.Server.Sockets;
 
 /// <summary>
 /// The output of a connection as Kestrel's HTTP layer expects it: a failed flush closes the connection and does not throw, which

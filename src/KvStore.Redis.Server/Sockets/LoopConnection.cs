@@ -5,7 +5,7 @@ using KvStore.Transport.Loop;
 using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Connections.Features;
 
-namespace KvStore.Listeners.Resp.Sockets;
+namespace KvStore.Redis.Server.Sockets;
 
 /// <summary>
 /// A client's connection on the event loop. The pipes read and write the socket directly, so nothing is read ahead of the

@@ -1,11 +1,11 @@
 using System.Net;
 using System.Net.Sockets;
-using KvStore.Listeners.Runtime;
+using KvStore.Ports.Runtime;
 using KvStore.Transport.Loop;
 using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Server.Kestrel.Transport.Sockets;
 
-namespace KvStore.Listeners.Resp.Sockets;
+namespace KvStore.Redis.Server.Sockets;
 
 /// <summary>
 /// A Kestrel transport whose connections run on the node's event loop. The Redis and DynamoDB ports use it. The HTTP port

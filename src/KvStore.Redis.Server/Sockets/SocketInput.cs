@@ -3,7 +3,7 @@ using System.IO.Pipelines;
 using System.Threading.Tasks.Sources;
 using KvStore.Transport.Loop;
 
-namespace KvStore.Listeners.Resp.Sockets;
+namespace KvStore.Redis.Server.Sockets;
 
 /// <summary>
 /// The input of a connection on the event loop. When the socket is ready, the loop reads it and calls the connection's parser,

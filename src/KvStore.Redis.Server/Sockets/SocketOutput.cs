@@ -3,7 +3,7 @@ using System.IO.Pipelines;
 using System.Runtime.InteropServices;
 using KvStore.Transport.Loop;
 
-namespace KvStore.Listeners.Resp.Sockets;
+namespace KvStore.Redis.Server.Sockets;
 
 /// <summary>
 /// The output of a connection on the event loop. Unlike .NET's writer for streams, it sends all its buffers in one system call,

@@ -2,7 +2,7 @@ using System.Runtime.ExceptionServices;
 using KvStore.Node.Calls;
 using KvStore.Transport.Connections;
 
-namespace KvStore.Listeners.Resp.Statistics;
+namespace KvStore.Redis.Server.Statistics;
 
 /// <summary>
 /// Counts Redis commands when they finish, and not when their replies are written: a client with a short timeout has left before

@@ -1,6 +1,6 @@
 using System.Numerics;
 
-namespace KvStore.Listeners.Resp.Statistics;
+namespace KvStore.Redis.Server.Statistics;
 
 /// <summary>The calls of one command or subcommand, and a histogram of their durations. Thread-safe.</summary>
 internal sealed class CommandStatistics(string name)

@@ -1,4 +1,4 @@
-namespace KvStore.Listeners.Resp.Statistics;
+namespace KvStore.Redis.Server.Statistics;
 
 /// <summary>A connection's activity, for CLIENT LIST. Written by that connection, read by any thread.</summary>
 internal sealed class ConnectionActivity(long connectedAt)

@@ -1,4 +1,4 @@
-namespace KvStore.Listeners.Resp.Statistics;
+namespace KvStore.Redis.Server.Statistics;
 
 /// <summary>
 /// Derives <c>keyspace_hits</c> and <c>keyspace_misses</c> from replies, for the reads whose reply shows whether the key exists.

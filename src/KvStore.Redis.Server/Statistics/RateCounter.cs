@@ -1,4 +1,4 @@
-namespace KvStore.Listeners.Resp.Statistics;
+namespace KvStore.Redis.Server.Statistics;
 
 /// <summary>A total, and its increase during the last complete second. It needs no timer. Thread-safe.</summary>
 internal sealed class RateCounter

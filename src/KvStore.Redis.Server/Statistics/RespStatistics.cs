@@ -1,10 +1,10 @@
 using System.Collections.Concurrent;
 using System.Text;
-using KvStore.Commands;
-using KvStore.Listeners.Resp.Monitoring;
-using KvStore.Listeners.Runtime;
+using KvStore.Ports.Runtime;
+using KvStore.Redis.Commands;
+using KvStore.Redis.Server.Monitoring;
 
-namespace KvStore.Listeners.Resp.Statistics;
+namespace KvStore.Redis.Server.Statistics;
 
 /// <summary>
 /// The counters behind INFO, the slow log and the monitors, for all Redis connections of a node. Thread-safe.

@@ -1,8 +1,8 @@
-using KvStore.Commands;
-using KvStore.Commands.Scripts;
 using KvStore.Core.Identity;
+using KvStore.Redis.Commands;
+using KvStore.Redis.Commands.Scripts;
 
-namespace KvStore.Listeners.Resp.Tracking;
+namespace KvStore.Redis.Server.Tracking;
 
 /// <summary>
 /// The undeclared keys that the scripts of one tracked command have read. Only the node that runs a script learns them, so it

@@ -1,10 +1,10 @@
-using KvStore.Commands;
 using KvStore.Core.Identity;
 using KvStore.Core.RollingUpgrade;
-using KvStore.Listeners.Resp.Commands;
-using KvStore.Listeners.Resp.Pushes;
+using KvStore.Redis.Commands;
+using KvStore.Redis.Server.Commands;
+using KvStore.Redis.Server.Pushes;
 
-namespace KvStore.Listeners.Resp.Tracking;
+namespace KvStore.Redis.Server.Tracking;
 
 /// <summary>
 /// Adds tracking to the commands on keys. A read first has its keys tracked. A write of a key that this node tracks waits for the

@@ -1,8 +1,8 @@
 using KvStore.Core.Accounts;
 using KvStore.Core.Identity;
-using KvStore.Listeners.Resp.Pushes;
+using KvStore.Redis.Server.Pushes;
 
-namespace KvStore.Listeners.Resp.Tracking;
+namespace KvStore.Redis.Server.Tracking;
 
 /// <summary>
 /// A connection that has turned tracking on. Its reader owns <see cref="HasCaching"/>; the <see cref="TrackingTable"/>'s lock

@@ -1,7 +1,7 @@
-using KvStore.Commands;
-using KvStore.Listeners.Keys;
+using KvStore.Ports.Keys;
+using KvStore.Redis.Commands;
 
-namespace KvStore.Listeners.Resp.Tracking;
+namespace KvStore.Redis.Server.Tracking;
 
 /// <summary>The subcommands of CLIENT that control tracking. They run alone on their connection.</summary>
 internal sealed class TrackingCommands(TrackingTable table, KeySpaces spaces, RespConnections connections)

@@ -1,7 +1,7 @@
 using System.Text;
-using KvStore.Commands;
+using KvStore.Redis.Commands;
 
-namespace KvStore.Listeners.Resp.Tracking;
+namespace KvStore.Redis.Server.Tracking;
 
 /// <summary>The options of CLIENT TRACKING. Immutable.</summary>
 internal sealed record TrackingOptions

@@ -1,11 +1,11 @@
-using KvStore.Commands;
 using KvStore.Core.Announcements;
 using KvStore.Core.Identity;
-using KvStore.Listeners.Runtime;
 using KvStore.Node.Announcements;
+using KvStore.Ports;
+using KvStore.Redis.Commands;
 using KvStore.Wire;
 
-namespace KvStore.Listeners.Resp.Tracking;
+namespace KvStore.Redis.Server.Tracking;
 
 /// <summary>
 /// The keys and prefixes that this node's connections track. It turns announcements into invalidations. Thread-safe.

@@ -1,11 +1,11 @@
-using KvStore.Commands;
-using KvStore.Commands.Codecs;
 using KvStore.Core.Buckets;
 using KvStore.Core.Calls;
 using KvStore.Core.Identity;
 using KvStore.Core.Leaders;
 using KvStore.Core.Objects;
 using KvStore.Core.Replication;
+using KvStore.Redis.Commands;
+using KvStore.Redis.Commands.Codecs;
 using KvStore.Wire;
 
 namespace KvStore.Upgrade.SloppyCommits;

@@ -2,8 +2,8 @@ using System.Text;
 using KvStore.Benchmarks.Capacity;
 using KvStore.Benchmarks.Faults;
 using KvStore.Benchmarks.Requests;
-using KvStore.Commands.Dumps;
 using KvStore.Core.Objects;
+using KvStore.Redis.Commands.Dumps;
 
 namespace KvStore.Benchmarks.Bulk;
 

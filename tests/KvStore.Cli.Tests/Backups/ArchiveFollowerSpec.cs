@@ -1,6 +1,7 @@
+using KvStore.Backups.Continuous;
+using KvStore.Backups.Full;
+using KvStore.Backups.Restore;
 using KvStore.Cli.Nodes;
-using KvStore.Data.Archives;
-using KvStore.Data.Backups;
 using KvStore.Storage.Vfs;
 
 namespace KvStore.Cli.Backups;

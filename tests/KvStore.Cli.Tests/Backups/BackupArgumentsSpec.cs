@@ -1,5 +1,6 @@
 using System.CommandLine;
 using KvStore.Cli.Commands;
+using KvStore.Cli.Output;
 
 namespace KvStore.Cli.Backups;
 

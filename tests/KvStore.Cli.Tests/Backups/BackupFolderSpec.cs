@@ -1,9 +1,9 @@
 using System.Text;
+using KvStore.Backups.Full;
 using KvStore.Core.Buckets;
 using KvStore.Core.Coordination;
 using KvStore.Core.Identity;
 using KvStore.Core.Placement;
-using KvStore.Data.Backups;
 using KvStore.Storage;
 using KvStore.Storage.Vfs;
 

@@ -1,5 +1,5 @@
 using System.Runtime.Versioning;
-using KvStore.Data.Backups;
+using KvStore.Backups.Full;
 using KvStore.Storage;
 using KvStore.Storage.Vfs;
 

@@ -1,7 +1,7 @@
 using System.Buffers.Binary;
+using KvStore.Backups.Full;
 using KvStore.Core.Replication;
 using KvStore.Data;
-using KvStore.Data.Backups;
 using KvStore.Storage.Format;
 using KvStore.Storage.Repairs;
 using KvStore.Storage.Tables;

@@ -1,9 +1,9 @@
+using KvStore.Backups.Full;
 using KvStore.Core.AntiEntropy;
 using KvStore.Core.Causality;
 using KvStore.Core.Identity;
 using KvStore.Core.Placement;
 using KvStore.Data;
-using KvStore.Data.Backups;
 using KvStore.Storage;
 
 namespace KvStore.Cli.Backups;

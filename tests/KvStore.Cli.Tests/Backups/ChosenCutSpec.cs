@@ -1,6 +1,6 @@
-using KvStore.Cli.Restoring;
-using KvStore.Data.Archives;
-using KvStore.Data.Backups;
+using KvStore.Backups.Continuous;
+using KvStore.Cli.Backups.Restore;
+using KvStore.Data;
 
 namespace KvStore.Cli.Backups;
 

@@ -1,4 +1,4 @@
-using KvStore.Cli.Restoring;
+using KvStore.Cli.Backups.Restore;
 using KvStore.Core.Buckets;
 using KvStore.Core.Identity;
 using KvStore.Core.Placement;

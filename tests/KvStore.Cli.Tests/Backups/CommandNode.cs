@@ -1,9 +1,9 @@
 using System.CommandLine;
 using System.Diagnostics;
 using KvStore.Cli.Accounts;
+using KvStore.Cli.Backups.Restore;
 using KvStore.Cli.LocalCluster;
 using KvStore.Cli.Nodes;
-using KvStore.Cli.Restoring;
 using KvStore.Core.Accounts;
 using KvStore.Node;
 using KvStore.TestSupport.Processes;

@@ -1,10 +1,10 @@
 using System.Net;
 using System.Text.Json;
+using KvStore.Backups.Full;
 using KvStore.Cli.LocalCluster;
 using KvStore.Cli.Nodes;
 using KvStore.Core.Identity;
 using KvStore.Core.Placement;
-using KvStore.Data.Backups;
 
 namespace KvStore.Cli.Backups;
 

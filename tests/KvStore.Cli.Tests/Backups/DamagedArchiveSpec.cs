@@ -1,5 +1,5 @@
-using KvStore.Data.Archives;
-using KvStore.Data.Backups;
+using KvStore.Backups.Continuous;
+using KvStore.Backups.Full;
 using KvStore.Node;
 
 namespace KvStore.Cli.Backups;

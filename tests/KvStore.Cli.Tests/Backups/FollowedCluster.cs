@@ -1,12 +1,13 @@
 using System.Collections.Concurrent;
 using System.Text;
-using KvStore.Cli.Restoring;
+using KvStore.Backups.Continuous;
+using KvStore.Backups.Full;
+using KvStore.Backups.Restore;
+using KvStore.Cli.Backups.Restore;
 using KvStore.Core.Identity;
 using KvStore.Core.Placement;
 using KvStore.Core.Replication;
 using KvStore.Data;
-using KvStore.Data.Archives;
-using KvStore.Data.Backups;
 using KvStore.Storage;
 using KvStore.Storage.Vfs;
 using KvStore.Upgrade.Rings;

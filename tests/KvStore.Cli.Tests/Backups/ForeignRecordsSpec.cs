@@ -1,7 +1,7 @@
 using KvStore.Cli.Accounts;
-using KvStore.Commands;
 using KvStore.Core.Buckets;
 using KvStore.Core.Identity;
+using KvStore.Redis.Commands;
 using KvStore.TestSupport.Redis;
 
 namespace KvStore.Cli.Backups;

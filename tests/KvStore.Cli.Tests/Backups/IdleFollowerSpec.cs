@@ -1,5 +1,5 @@
-using KvStore.Cli.Restoring;
-using KvStore.Data.Archives;
+using KvStore.Backups.Continuous;
+using KvStore.Cli.Backups.Restore;
 
 namespace KvStore.Cli.Backups;
 

@@ -1,7 +1,8 @@
-using KvStore.Cli.Restoring;
+using KvStore.Backups.Continuous;
+using KvStore.Backups.Restore;
+using KvStore.Cli.Backups.Restore;
 using KvStore.Core.Identity;
 using KvStore.Data;
-using KvStore.Data.Archives;
 using KvStore.Data.Tests;
 using KvStore.Node.Restoring;
 using KvStore.Storage;

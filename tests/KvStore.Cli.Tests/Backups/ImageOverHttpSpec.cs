@@ -1,7 +1,7 @@
-using KvStore.Cli.Restoring;
+using KvStore.Backups.Continuous;
+using KvStore.Backups.Full;
+using KvStore.Cli.Backups.Restore;
 using KvStore.Data;
-using KvStore.Data.Archives;
-using KvStore.Data.Backups;
 using KvStore.Data.Tests;
 using KvStore.Storage;
 

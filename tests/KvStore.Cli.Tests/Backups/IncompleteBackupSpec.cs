@@ -1,8 +1,8 @@
+using KvStore.Backups.Full;
 using KvStore.Cli.Nodes;
 using KvStore.Client;
 using KvStore.Core.Identity;
 using KvStore.Core.Journals;
-using KvStore.Data.Backups;
 using KvStore.Storage.Vfs;
 
 namespace KvStore.Cli.Backups;

@@ -1,6 +1,6 @@
 using System.Collections.Concurrent;
-using KvStore.Data.Archives;
-using KvStore.Data.Backups;
+using KvStore.Backups.Continuous;
+using KvStore.Backups.Full;
 
 namespace KvStore.Cli.Backups;
 

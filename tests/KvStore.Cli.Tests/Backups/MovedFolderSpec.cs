@@ -1,6 +1,6 @@
-using KvStore.Cli.Restoring;
-using KvStore.Data.Archives;
-using KvStore.Data.Backups;
+using KvStore.Backups.Continuous;
+using KvStore.Backups.Full;
+using KvStore.Cli.Backups.Restore;
 
 namespace KvStore.Cli.Backups;
 

@@ -1,5 +1,6 @@
-using KvStore.Data.Archives;
-using KvStore.Data.Backups;
+using KvStore.Backups.Continuous;
+using KvStore.Backups.Full;
+using KvStore.Backups.Restore;
 
 namespace KvStore.Cli.Backups;
 

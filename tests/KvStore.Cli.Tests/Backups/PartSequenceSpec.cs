@@ -1,4 +1,4 @@
-using KvStore.Cli.Restoring;
+using KvStore.Cli.Backups.Restore;
 using KvStore.Core.Calls;
 using KvStore.Core.Identity;
 using KvStore.Core.Objects;

@@ -1,12 +1,12 @@
 using System.Text;
-using KvStore.Cli.Restoring;
+using KvStore.Backups.Full;
+using KvStore.Backups.Restore;
+using KvStore.Cli.Backups.Restore;
 using KvStore.Core.Accounts;
 using KvStore.Core.Causality;
 using KvStore.Core.Identity;
 using KvStore.Core.Placement;
 using KvStore.Data;
-using KvStore.Data.Archives;
-using KvStore.Data.Backups;
 using KvStore.Node.Restoring;
 using KvStore.Storage;
 using KvStore.Storage.Vfs;

@@ -1,5 +1,7 @@
 using System.Text.Json;
-using KvStore.Cli.Restoring;
+using KvStore.Backups.Continuous;
+using KvStore.Backups.Full;
+using KvStore.Cli.Backups.Restore;
 using KvStore.Core.Buckets;
 using KvStore.Core.Coordination;
 using KvStore.Core.Identity;
@@ -7,8 +9,6 @@ using KvStore.Core.PartitionLogs;
 using KvStore.Core.Placement;
 using KvStore.Core.Replication;
 using KvStore.Data;
-using KvStore.Data.Archives;
-using KvStore.Data.Backups;
 using KvStore.Storage.Vfs;
 using Machine = KvStore.Cli.Backups.FollowedCluster.Machine;
 

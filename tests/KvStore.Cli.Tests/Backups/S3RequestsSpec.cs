@@ -5,9 +5,9 @@ using System.Reflection;
 using System.Text;
 using Amazon.Runtime;
 using Amazon.Runtime.CredentialManagement;
+using KvStore.Backups.Continuous;
+using KvStore.Backups.Full;
 using KvStore.Backups.S3;
-using KvStore.Data.Archives;
-using KvStore.Data.Backups;
 
 namespace KvStore.Cli.Backups;
 

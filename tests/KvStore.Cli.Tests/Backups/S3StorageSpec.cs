@@ -1,9 +1,9 @@
 using System.Net;
 using System.Net.Sockets;
 using Amazon.Runtime;
+using KvStore.Backups.Continuous;
+using KvStore.Backups.Full;
 using KvStore.Backups.S3;
-using KvStore.Data.Archives;
-using KvStore.Data.Backups;
 using KvStore.TestSupport.Processes;
 
 namespace KvStore.Cli.Backups;

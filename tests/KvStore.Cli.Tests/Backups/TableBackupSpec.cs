@@ -1,6 +1,6 @@
 using KvStore.Cli.Accounts;
+using KvStore.DynamoDb.Tables.Definitions;
 using KvStore.Simulator.Tables;
-using KvStore.Tables.Definitions;
 using static KvStore.Simulator.Tables.TableRequests;
 
 namespace KvStore.Cli.Backups;

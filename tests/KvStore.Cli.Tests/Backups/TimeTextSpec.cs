@@ -1,4 +1,4 @@
-using KvStore.Cli.Restoring;
+using KvStore.Cli.Backups.Restore;
 
 namespace KvStore.Cli.Backups;
 

@@ -1,13 +1,13 @@
 using System.Text;
-using KvStore.Cli.Restoring;
+using KvStore.Backups.Full;
+using KvStore.Cli.Backups.Restore;
 using KvStore.Core.Calls;
 using KvStore.Core.Identity;
 using KvStore.Core.Journals;
 using KvStore.Core.Objects;
-using KvStore.Data.Backups;
-using KvStore.Tables.Definitions;
-using KvStore.Tables.Restoring;
-using KvStore.Tables.Values;
+using KvStore.DynamoDb.Tables.Definitions;
+using KvStore.DynamoDb.Tables.Restoring;
+using KvStore.DynamoDb.Tables.Values;
 
 namespace KvStore.Cli.Backups;
 

@@ -1,5 +1,6 @@
 using System.Text;
-using KvStore.Cli.Restoring;
+using KvStore.Backups.Full;
+using KvStore.Cli.Backups.Restore;
 using KvStore.Core.Binary;
 using KvStore.Core.Buckets;
 using KvStore.Core.Causality;
@@ -13,7 +14,6 @@ using KvStore.Core.Rows;
 using KvStore.Core.Strong;
 using KvStore.Core.Transactions;
 using KvStore.Data;
-using KvStore.Data.Backups;
 using KvStore.Storage.Vfs;
 
 namespace KvStore.Cli.Backups;

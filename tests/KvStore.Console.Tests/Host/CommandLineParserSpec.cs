@@ -1,4 +1,3 @@
-using Petabridge.Cmd;
 using Petabridge.Cmd.Host;
 
 namespace Petabridge.Cmd.Tests.Host;

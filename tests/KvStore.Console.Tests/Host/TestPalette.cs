@@ -1,5 +1,4 @@
 using Akka.Actor;
-using Petabridge.Cmd;
 using Petabridge.Cmd.Host;
 
 namespace Petabridge.Cmd.Tests.Host;

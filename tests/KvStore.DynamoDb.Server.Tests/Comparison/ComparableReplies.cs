@@ -1,8 +1,8 @@
 using System.Text.Json;
 using System.Text.Json.Nodes;
-using KvStore.DynamoDb.Tests;
+using KvStore.DynamoDb.Server.Tests;
 
-namespace KvStore.DynamoDb.Comparison;
+namespace KvStore.DynamoDb.Server.Comparison;
 
 /// <summary>
 /// Sends a request, and returns its replies as text without what DynamoDB leaves open: the order of an object's members,

@@ -1,6 +1,6 @@
 using System.Text.Json.Nodes;
 
-namespace KvStore.DynamoDb.Comparison;
+namespace KvStore.DynamoDb.Server.Comparison;
 
 /// <summary>A table of the comparison. Its keys are named pk and sk, and the first letter of an index key is its type.</summary>
 internal sealed record ComparedTable(string Name, string PartitionType, string? SortType, params ComparedIndex[] Indexes)

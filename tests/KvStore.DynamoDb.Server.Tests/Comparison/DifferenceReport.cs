@@ -1,7 +1,7 @@
 using System.Text.Json.Nodes;
 using System.Text.RegularExpressions;
 
-namespace KvStore.DynamoDb.Comparison;
+namespace KvStore.DynamoDb.Server.Comparison;
 
 /// <summary>Collects replies that differ, and reports the shortest examples of each kind, so one run shows all kinds.</summary>
 internal sealed partial class DifferenceReport

@@ -1,7 +1,7 @@
 using System.Text.Json.Nodes;
-using static KvStore.DynamoDb.Comparison.GeneratedValues;
+using static KvStore.DynamoDb.Server.Comparison.GeneratedValues;
 
-namespace KvStore.DynamoDb.Comparison;
+namespace KvStore.DynamoDb.Server.Comparison;
 
 /// <summary>
 /// Generates the expressions of one request, and adds their placeholders to it. They avoid the <see cref="KnownDifferences"/>.

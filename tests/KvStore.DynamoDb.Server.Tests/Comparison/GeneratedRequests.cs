@@ -1,7 +1,7 @@
 using System.Text.Json.Nodes;
-using static KvStore.DynamoDb.Comparison.GeneratedValues;
+using static KvStore.DynamoDb.Server.Comparison.GeneratedValues;
 
-namespace KvStore.DynamoDb.Comparison;
+namespace KvStore.DynamoDb.Server.Comparison;
 
 /// <summary>
 /// Generates item requests from a seed. Most are valid; the others do not fit the table or the item. They avoid the

@@ -1,6 +1,6 @@
 using System.Text.Json.Nodes;
 
-namespace KvStore.DynamoDb.Comparison;
+namespace KvStore.DynamoDb.Server.Comparison;
 
 /// <summary>Generates attribute values from small domains, so that keys collide and conditions often hold.</summary>
 internal sealed class GeneratedValues(Random random, bool isAscii)

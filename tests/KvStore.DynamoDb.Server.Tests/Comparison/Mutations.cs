@@ -1,7 +1,7 @@
 using System.Text.Json.Nodes;
 using System.Text.RegularExpressions;
 
-namespace KvStore.DynamoDb.Comparison;
+namespace KvStore.DynamoDb.Server.Comparison;
 
 /// <summary>Damages requests at random places, to compare the errors and their precedence.</summary>
 internal sealed partial class Mutations(GeneratedValues values)

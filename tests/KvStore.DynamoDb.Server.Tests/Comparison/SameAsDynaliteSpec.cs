@@ -1,8 +1,8 @@
 using System.Text.Json.Nodes;
-using KvStore.DynamoDb.Tests;
+using KvStore.DynamoDb.Server.Tests;
 using Xunit.Abstractions;
 
-namespace KvStore.DynamoDb.Comparison;
+namespace KvStore.DynamoDb.Server.Comparison;
 
 /// <summary>
 /// Generated item requests get the same replies as from dynalite, except for the <see cref="KnownDifferences"/>.

@@ -1,7 +1,7 @@
 using System.Text.Json.Nodes;
 using System.Text.RegularExpressions;
 
-namespace KvStore.DynamoDb.Comparison;
+namespace KvStore.DynamoDb.Server.Comparison;
 
 /// <summary>Rewrites dynalite's replies where DynamoDB's have changed since, so that the comparison stays exact.</summary>
 internal static partial class TodaysReplies

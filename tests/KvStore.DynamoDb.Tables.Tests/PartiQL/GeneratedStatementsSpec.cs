@@ -1,11 +1,11 @@
-using KvStore.Tables.Errors;
-using KvStore.Tables.Requests;
-using KvStore.Tables.Values;
-using static KvStore.Tables.PartiQL.RandomConditions;
-using static KvStore.Tables.PartiQL.TestStatements;
-using static KvStore.Tables.Requests.TestRequests;
+using KvStore.DynamoDb.Tables.Errors;
+using KvStore.DynamoDb.Tables.Requests;
+using KvStore.DynamoDb.Tables.Values;
+using static KvStore.DynamoDb.Tables.PartiQL.RandomConditions;
+using static KvStore.DynamoDb.Tables.PartiQL.TestStatements;
+using static KvStore.DynamoDb.Tables.Requests.TestRequests;
 
-namespace KvStore.Tables.PartiQL;
+namespace KvStore.DynamoDb.Tables.PartiQL;
 
 public sealed class GeneratedStatementsSpec
 {

@@ -1,8 +1,8 @@
 using System.Runtime.CompilerServices;
-using KvStore.Tables.Values;
+using KvStore.DynamoDb.Tables.Values;
 using static KvStore.Manual.LimitsPage;
 
-namespace KvStore.Tables.PartiQL;
+namespace KvStore.DynamoDb.Tables.PartiQL;
 
 /// <summary>docs/clients/partiql.md agrees with the code.</summary>
 public sealed class PartiQLManualSpec

@@ -1,7 +1,7 @@
 using System.Text.Json.Nodes;
-using KvStore.Tables.Values;
+using KvStore.DynamoDb.Tables.Values;
 
-namespace KvStore.Tables.PartiQL;
+namespace KvStore.DynamoDb.Tables.PartiQL;
 
 /// <summary>Generates conditions from a seed, each in PartiQL and as the condition expression of the same meaning.</summary>
 internal sealed class RandomConditions(RandomValues random)

@@ -1,8 +1,8 @@
-using KvStore.Tables.Requests;
-using static KvStore.Tables.PartiQL.TestStatements;
-using static KvStore.Tables.Requests.TestRequests;
+using KvStore.DynamoDb.Tables.Requests;
+using static KvStore.DynamoDb.Tables.PartiQL.TestStatements;
+using static KvStore.DynamoDb.Tables.Requests.TestRequests;
 
-namespace KvStore.Tables.PartiQL;
+namespace KvStore.DynamoDb.Tables.PartiQL;
 
 public sealed class StatementSyntaxSpec
 {

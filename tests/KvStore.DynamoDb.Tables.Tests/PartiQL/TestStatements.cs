@@ -1,11 +1,11 @@
 using System.Text.Json.Nodes;
 using KvStore.Core.Binary;
 using KvStore.Core.Rows;
-using KvStore.Tables.Requests;
-using KvStore.Tables.Values;
-using static KvStore.Tables.Requests.TestRequests;
+using KvStore.DynamoDb.Tables.Requests;
+using KvStore.DynamoDb.Tables.Values;
+using static KvStore.DynamoDb.Tables.Requests.TestRequests;
 
-namespace KvStore.Tables.PartiQL;
+namespace KvStore.DynamoDb.Tables.PartiQL;
 
 /// <summary>Runs statements on <see cref="Table"/> without a store. Requests are encoded and decoded, as for a leader.</summary>
 internal static class TestStatements

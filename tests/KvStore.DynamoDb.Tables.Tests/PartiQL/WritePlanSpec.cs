@@ -1,10 +1,10 @@
-using KvStore.Tables.Definitions;
-using KvStore.Tables.Errors;
-using KvStore.Tables.Values;
-using static KvStore.Tables.PartiQL.TestStatements;
-using static KvStore.Tables.Requests.TestRequests;
+using KvStore.DynamoDb.Tables.Definitions;
+using KvStore.DynamoDb.Tables.Errors;
+using KvStore.DynamoDb.Tables.Values;
+using static KvStore.DynamoDb.Tables.PartiQL.TestStatements;
+using static KvStore.DynamoDb.Tables.Requests.TestRequests;
 
-namespace KvStore.Tables.PartiQL;
+namespace KvStore.DynamoDb.Tables.PartiQL;
 
 public sealed class WritePlanSpec
 {

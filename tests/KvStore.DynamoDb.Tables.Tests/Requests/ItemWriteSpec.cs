@@ -1,9 +1,9 @@
 using KvStore.Core.Binary;
-using KvStore.Tables.Errors;
-using KvStore.Tables.Values;
-using static KvStore.Tables.Requests.TestRequests;
+using KvStore.DynamoDb.Tables.Errors;
+using KvStore.DynamoDb.Tables.Values;
+using static KvStore.DynamoDb.Tables.Requests.TestRequests;
 
-namespace KvStore.Tables.Requests;
+namespace KvStore.DynamoDb.Tables.Requests;
 
 /// <summary>The behavior of writes that the comparison with dynalite cannot check.</summary>
 public sealed class ItemWriteSpec

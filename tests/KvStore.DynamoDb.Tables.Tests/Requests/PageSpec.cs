@@ -1,8 +1,8 @@
 using KvStore.Core.Binary;
-using KvStore.Tables.Values;
-using static KvStore.Tables.Requests.TestRequests;
+using KvStore.DynamoDb.Tables.Values;
+using static KvStore.DynamoDb.Tables.Requests.TestRequests;
 
-namespace KvStore.Tables.Requests;
+namespace KvStore.DynamoDb.Tables.Requests;
 
 public sealed class PageSpec
 {

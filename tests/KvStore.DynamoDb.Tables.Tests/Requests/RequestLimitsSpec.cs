@@ -1,10 +1,10 @@
 using System.Text;
-using KvStore.Tables.Errors;
-using KvStore.Tables.Validation;
-using KvStore.Tables.Values;
-using static KvStore.Tables.Requests.TestRequests;
+using KvStore.DynamoDb.Tables.Errors;
+using KvStore.DynamoDb.Tables.Validation;
+using KvStore.DynamoDb.Tables.Values;
+using static KvStore.DynamoDb.Tables.Requests.TestRequests;
 
-namespace KvStore.Tables.Requests;
+namespace KvStore.DynamoDb.Tables.Requests;
 
 public sealed class RequestLimitsSpec
 {

@@ -1,12 +1,12 @@
 using System.Text;
 using System.Text.Json;
 using KvStore.Core.Binary;
-using KvStore.Tables.Definitions;
-using KvStore.Tables.Errors;
-using KvStore.Tables.Validation;
-using KvStore.Tables.Values;
+using KvStore.DynamoDb.Tables.Definitions;
+using KvStore.DynamoDb.Tables.Errors;
+using KvStore.DynamoDb.Tables.Validation;
+using KvStore.DynamoDb.Tables.Values;
 
-namespace KvStore.Tables.Requests;
+namespace KvStore.DynamoDb.Tables.Requests;
 
 /// <summary>Runs requests without a store. Their JSON is written with single quotes, and without the table's name.</summary>
 internal static class TestRequests

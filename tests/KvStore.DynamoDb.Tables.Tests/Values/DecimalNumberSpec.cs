@@ -1,8 +1,8 @@
 using System.Numerics;
-using KvStore.Tables.Errors;
-using static KvStore.Tables.Values.RandomValues;
+using KvStore.DynamoDb.Tables.Errors;
+using static KvStore.DynamoDb.Tables.Values.RandomValues;
 
-namespace KvStore.Tables.Values;
+namespace KvStore.DynamoDb.Tables.Values;
 
 public sealed class DecimalNumberSpec
 {

@@ -1,8 +1,8 @@
 using System.Text;
 using System.Text.Json.Nodes;
-using KvStore.Tables.Errors;
+using KvStore.DynamoDb.Tables.Errors;
 
-namespace KvStore.Tables.Values;
+namespace KvStore.DynamoDb.Tables.Values;
 
 public sealed class ItemSpec
 {

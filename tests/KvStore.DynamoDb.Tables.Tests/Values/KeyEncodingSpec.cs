@@ -1,4 +1,4 @@
-namespace KvStore.Tables.Values;
+namespace KvStore.DynamoDb.Tables.Values;
 
 public sealed class KeyEncodingSpec
 {

@@ -1,7 +1,7 @@
 using System.Numerics;
 using System.Text.Json.Nodes;
 
-namespace KvStore.Tables.Values;
+namespace KvStore.DynamoDb.Tables.Values;
 
 /// <summary>Generates numbers and DynamoDB JSON from a seed.</summary>
 internal sealed class RandomValues(int seed)

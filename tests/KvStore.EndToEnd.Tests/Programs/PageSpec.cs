@@ -29,7 +29,7 @@ public sealed class PageSpec(ITestOutputHelper output)
     [Fact]
     public async Task The_page_modules_pass_the_type_check()
     {
-        var site = Path.Combine(Programs.Root, "src", "KvStore.Listeners", "WebUi", "Site");
+        var site = Path.Combine(Programs.Root, "src", "KvStore.Http", "WebUi", "Site");
         var ended = await Programs.Run("node", [Path.Combine(Clients, "node_modules", "typescript", "bin", "tsc"), "-p", site]);
         Assert.True(ended.ExitCode == 0, $"{ended.Output}\n{ended.Errors}");
     }

@@ -1,9 +1,9 @@
 using System.Text;
 using KvStore.Core.Accounts;
-using KvStore.Listeners.Security;
 using KvStore.Node;
 using KvStore.Node.Accounts;
 using KvStore.Node.RingOwner;
+using KvStore.Ports.Security;
 using KvStore.Testing;
 
 namespace KvStore.Listeners.Tests.Accounts;

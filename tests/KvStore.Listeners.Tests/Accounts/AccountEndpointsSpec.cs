@@ -1,6 +1,6 @@
 using System.Text.Json;
 using KvStore.Core.Accounts;
-using KvStore.Listeners.Http;
+using KvStore.Http.Api;
 using Microsoft.Extensions.Time.Testing;
 
 namespace KvStore.Listeners.Tests.Accounts;

@@ -1,7 +1,7 @@
 using System.Net;
 using Akka.Actor;
 using KvStore.Core.Accounts;
-using KvStore.Listeners.Palettes;
+using KvStore.Http.Palettes;
 using KvStore.Node.Accounts;
 using Petabridge.Cmd;
 using Petabridge.Cmd.Host;

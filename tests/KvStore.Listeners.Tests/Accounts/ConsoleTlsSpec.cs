@@ -3,7 +3,7 @@ using System.Net.Security;
 using System.Net.Sockets;
 using System.Security.Cryptography.X509Certificates;
 using Akka.Actor;
-using KvStore.Listeners.Palettes;
+using KvStore.Http.Palettes;
 using Petabridge.Cmd.Host;
 using Petabridge.Cmd.Protocol;
 

@@ -1,5 +1,5 @@
 using System.Net;
-using KvStore.Listeners.Palettes;
+using KvStore.Http.Palettes;
 using Petabridge.Cmd.Host;
 using Petabridge.Cmd.Protocol;
 

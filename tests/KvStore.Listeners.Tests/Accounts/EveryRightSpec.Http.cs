@@ -1,6 +1,6 @@
 using System.Text.RegularExpressions;
 using KvStore.Core.Accounts;
-using KvStore.Listeners.Http;
+using KvStore.Http.Api;
 using Microsoft.AspNetCore.Routing;
 using Microsoft.Extensions.DependencyInjection;
 

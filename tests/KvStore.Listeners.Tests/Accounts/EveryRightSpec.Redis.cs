@@ -1,9 +1,9 @@
-using KvStore.Commands;
-using KvStore.Listeners.Resp;
-using KvStore.Listeners.Resp.Accounts;
-using KvStore.Listeners.Tests.Resp;
-using KvStore.Listeners.Tests.Resp.Announcements;
-using KvStore.Listeners.Tests.Resp.Commands;
+using KvStore.Listeners.Tests.Redis;
+using KvStore.Listeners.Tests.Redis.Announcements;
+using KvStore.Listeners.Tests.Redis.Commands;
+using KvStore.Redis.Commands;
+using KvStore.Redis.Server;
+using KvStore.Redis.Server.Accounts;
 using Microsoft.Extensions.DependencyInjection;
 using static KvStore.Listeners.Tests.Accounts.RedisSamples;
 

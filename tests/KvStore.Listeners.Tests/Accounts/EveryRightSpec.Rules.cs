@@ -1,10 +1,10 @@
 using System.Text;
-using KvStore.Commands;
-using KvStore.Commands.Accounts;
 using KvStore.Core.Accounts;
 using KvStore.Core.Identity;
-using KvStore.Listeners.Resp.Commands;
-using KvStore.Listeners.Tests.Resp.Announcements;
+using KvStore.Listeners.Tests.Redis.Announcements;
+using KvStore.Redis.Commands;
+using KvStore.Redis.Commands.Accounts;
+using KvStore.Redis.Server.Commands;
 using KvStore.Wire;
 using static KvStore.Listeners.Tests.Accounts.RedisSamples;
 using static KvStore.Wire.ClientProtocol;

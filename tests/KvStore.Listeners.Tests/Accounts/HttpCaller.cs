@@ -1,6 +1,6 @@
 using System.Text;
 using System.Text.Json;
-using KvStore.Listeners.Http;
+using KvStore.Ports.Web;
 
 namespace KvStore.Listeners.Tests.Accounts;
 

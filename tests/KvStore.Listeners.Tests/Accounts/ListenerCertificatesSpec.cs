@@ -4,7 +4,7 @@ using System.Net.Sockets;
 using System.Security.Authentication;
 using System.Security.Cryptography.X509Certificates;
 using KvStore.Core.Accounts;
-using KvStore.Listeners.Security;
+using KvStore.Ports.Security;
 using KvStore.Transport.Tls;
 using Microsoft.Extensions.DependencyInjection;
 

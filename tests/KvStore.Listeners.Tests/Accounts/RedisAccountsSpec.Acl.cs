@@ -1,6 +1,6 @@
 using System.Security.Cryptography;
-using KvStore.Listeners.Tests.Resp.Announcements;
-using KvStore.Listeners.Tests.Resp.Commands;
+using KvStore.Listeners.Tests.Redis.Announcements;
+using KvStore.Listeners.Tests.Redis.Commands;
 
 namespace KvStore.Listeners.Tests.Accounts;
 

@@ -1,4 +1,4 @@
-using KvStore.Listeners.Tests.Resp.Announcements;
+using KvStore.Listeners.Tests.Redis.Announcements;
 
 namespace KvStore.Listeners.Tests.Accounts;
 

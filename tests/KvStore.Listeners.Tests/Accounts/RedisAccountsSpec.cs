@@ -2,9 +2,9 @@ using KvStore.Core.Accounts;
 using KvStore.Core.Buckets;
 using KvStore.Core.Coordination;
 using KvStore.Core.Identity;
-using KvStore.Listeners.Keys;
-using KvStore.Listeners.Tests.Resp.Announcements;
-using KvStore.Listeners.Tests.Resp.Commands;
+using KvStore.Listeners.Tests.Redis.Announcements;
+using KvStore.Listeners.Tests.Redis.Commands;
+using KvStore.Ports.Keys;
 using StackExchange.Redis;
 using Role = KvStore.Core.Accounts.Role;
 

@@ -1,5 +1,5 @@
 using System.Net.Sockets;
-using KvStore.Listeners.Tests.Resp.Announcements;
+using KvStore.Listeners.Tests.Redis.Announcements;
 
 namespace KvStore.Listeners.Tests.Accounts;
 

@@ -1,5 +1,5 @@
 using System.Net;
-using KvStore.Listeners.Tests.Resp.Announcements;
+using KvStore.Listeners.Tests.Redis.Announcements;
 using Petabridge.Cmd.Protocol;
 
 namespace KvStore.Listeners.Tests.Accounts;

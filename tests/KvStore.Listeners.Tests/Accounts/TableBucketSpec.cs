@@ -4,9 +4,9 @@ using KvStore.Core.Identity;
 using KvStore.Core.PartitionLogs;
 using KvStore.Core.SortedRows;
 using KvStore.Core.StrongCalls;
-using KvStore.Tables.Calls;
-using KvStore.Tables.Definitions;
-using KvStore.Tables.Values;
+using KvStore.DynamoDb.Tables.Calls;
+using KvStore.DynamoDb.Tables.Definitions;
+using KvStore.DynamoDb.Tables.Values;
 using KvStore.Wire;
 using static KvStore.Wire.ClientProtocol;
 

@@ -1,5 +1,5 @@
 using System.Text;
-using KvStore.Listeners.Http;
+using KvStore.Http.Api;
 using Microsoft.AspNetCore.Http;
 
 namespace KvStore.Listeners.Tests.Http;

@@ -2,7 +2,7 @@ using KvStore.Core.Buckets;
 using KvStore.Core.Coordination;
 using KvStore.Core.Identity;
 using KvStore.Core.Placement;
-using KvStore.Listeners.Http;
+using KvStore.Http.Api;
 
 namespace KvStore.Listeners.Tests.Http;
 

@@ -1,6 +1,6 @@
 using System.Text;
 using System.Text.RegularExpressions;
-using KvStore.Listeners.Http;
+using KvStore.Http.Api;
 using Microsoft.AspNetCore.Http;
 
 namespace KvStore.Listeners.Tests.Http;

@@ -2,7 +2,7 @@ using System.Net;
 using System.Text;
 using KvStore.Core.Identity;
 using KvStore.Core.Placement;
-using KvStore.Listeners.Http;
+using KvStore.Http.Api;
 using KvStore.Parsers;
 using Microsoft.AspNetCore.Http;
 

@@ -1,9 +1,9 @@
 using System.Runtime.CompilerServices;
 using System.Text.RegularExpressions;
 using Akka.Actor;
-using KvStore.Listeners.Http;
-using KvStore.Listeners.Http.Accounts;
-using KvStore.Listeners.Resp;
+using KvStore.Http.Api;
+using KvStore.Http.Api.Accounts;
+using KvStore.Redis.Server;
 using KvStore.Server;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Hosting;

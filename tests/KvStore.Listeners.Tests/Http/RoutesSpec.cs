@@ -1,8 +1,8 @@
 using Akka.Actor;
-using KvStore.Listeners.Http;
-using KvStore.Listeners.Resp;
+using KvStore.Http.Api;
 using KvStore.Node;
 using KvStore.Node.Accounts;
+using KvStore.Redis.Server;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Hosting;
 using Microsoft.AspNetCore.Http;

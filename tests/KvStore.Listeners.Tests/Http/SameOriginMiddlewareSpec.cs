@@ -1,4 +1,4 @@
-using KvStore.Listeners.Http;
+using KvStore.Ports.Web;
 using Microsoft.AspNetCore.Http;
 
 namespace KvStore.Listeners.Tests.Http;

@@ -1,7 +1,7 @@
 using System.Text;
 using KvStore.Core.Identity;
 using KvStore.Core.Journals;
-using KvStore.Listeners.Journals;
+using KvStore.Http.Journals;
 
 namespace KvStore.Listeners.Tests.Http;
 

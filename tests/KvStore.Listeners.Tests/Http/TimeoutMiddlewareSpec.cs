@@ -1,6 +1,6 @@
 using System.Text;
 using Akka.Actor;
-using KvStore.Listeners.Http;
+using KvStore.Http.Api;
 using Microsoft.AspNetCore.Http;
 
 namespace KvStore.Listeners.Tests.Http;

@@ -1,5 +1,5 @@
-using KvStore.Listeners.Http;
 using KvStore.Node.Memory;
+using KvStore.Ports.Web;
 using Microsoft.AspNetCore.Http;
 
 namespace KvStore.Listeners.Tests.Http;

@@ -1,5 +1,5 @@
-using KvStore.Listeners.Http;
-using KvStore.Listeners.Keys;
+using KvStore.Http.Api;
+using KvStore.Ports.Keys;
 using Microsoft.AspNetCore.Http;
 using Microsoft.Extensions.DependencyInjection;
 

@@ -1,10 +1,11 @@
 using Akka.Actor;
-using KvStore.Commands;
 using KvStore.Core.Calls;
 using KvStore.Core.Coordination;
 using KvStore.Core.Identity;
-using KvStore.Listeners.Runtime;
 using KvStore.Node.Settings;
+using KvStore.Ports;
+using KvStore.Ports.Runtime;
+using KvStore.Redis.Commands;
 using KvStore.Wire;
 
 namespace KvStore.Listeners.Tests.Keys;

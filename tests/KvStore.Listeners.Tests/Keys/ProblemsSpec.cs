@@ -1,17 +1,18 @@
 using System.Buffers;
 using Akka.Actor;
-using KvStore.Commands;
-using KvStore.Commands.Codecs;
 using KvStore.Core.Calls;
 using KvStore.Core.Causality;
 using KvStore.Core.Coordination;
 using KvStore.Core.Identity;
 using KvStore.Core.Placement;
-using KvStore.Listeners.Keys;
-using KvStore.Listeners.Resp;
-using KvStore.Listeners.Tests.Resp;
+using KvStore.Listeners.Tests.Redis;
 using KvStore.Node.Calls;
 using KvStore.Node.Settings;
+using KvStore.Ports;
+using KvStore.Ports.Keys;
+using KvStore.Redis.Commands;
+using KvStore.Redis.Commands.Codecs;
+using KvStore.Redis.Server;
 using KvStore.Wire;
 
 namespace KvStore.Listeners.Tests.Keys;

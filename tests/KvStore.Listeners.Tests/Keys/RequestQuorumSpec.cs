@@ -1,7 +1,7 @@
 using KvStore.Core.Buckets;
 using KvStore.Core.Coordination;
 using KvStore.Core.Identity;
-using KvStore.Listeners.Keys;
+using KvStore.Ports.Keys;
 
 namespace KvStore.Listeners.Tests.Keys;
 

@@ -1,8 +1,8 @@
 using KvStore.Core.Buckets;
 using KvStore.Core.Identity;
 using KvStore.Core.Placement;
-using KvStore.Listeners.Keys;
-using KvStore.Listeners.Runtime;
+using KvStore.Ports.Keys;
+using KvStore.Ports.Runtime;
 
 namespace KvStore.Listeners.Tests.Keys;
 

@@ -1,11 +1,11 @@
-using KvStore.Commands.Scripts;
 using KvStore.Core.Buckets;
 using KvStore.Core.Calls;
 using KvStore.Core.Identity;
 using KvStore.Core.SortedRows;
-using KvStore.Tables.Definitions;
-using KvStore.Tables.Restoring;
-using KvStore.Tables.Values;
+using KvStore.DynamoDb.Tables.Definitions;
+using KvStore.DynamoDb.Tables.Restoring;
+using KvStore.DynamoDb.Tables.Values;
+using KvStore.Redis.Commands.Scripts;
 using KvStore.Wire;
 
 namespace KvStore.Listeners.Tests.Limits;

@@ -3,6 +3,7 @@ using KvStore.Core.Buckets;
 using KvStore.Core.Calls;
 using KvStore.Core.Coordination;
 using KvStore.Core.Identity;
+using KvStore.Ports;
 using KvStore.Wire;
 
 namespace KvStore.Listeners.Tests.Limits;

@@ -1,10 +1,10 @@
 using System.Text;
 using System.Web;
-using KvStore.Commands;
-using KvStore.Commands.Codecs;
 using KvStore.Core.Calls;
 using KvStore.Core.Identity;
 using KvStore.Core.StrongCalls;
+using KvStore.Redis.Commands;
+using KvStore.Redis.Commands.Codecs;
 using KvStore.Wire;
 
 namespace KvStore.Listeners.Tests.Limits;

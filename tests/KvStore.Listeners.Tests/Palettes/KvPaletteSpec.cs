@@ -1,6 +1,6 @@
 using Akka.Actor;
 using KvStore.Core.Placement;
-using KvStore.Listeners.Palettes;
+using KvStore.Http.Palettes;
 using KvStore.Node;
 using Microsoft.AspNetCore.Http;
 using Petabridge.Cmd;

@@ -1,13 +1,14 @@
 using System.IO.Pipelines;
 using System.Net;
 using System.Net.Sockets;
-using KvStore.Listeners.Resp;
-using KvStore.Listeners.Resp.Ordering;
 using KvStore.Node.Overload;
+using KvStore.Ports;
+using KvStore.Redis.Server;
+using KvStore.Redis.Server.Ordering;
 using KvStore.Transport.Loop;
 using Microsoft.AspNetCore.Connections;
 
-namespace KvStore.Listeners.Tests.Resp;
+namespace KvStore.Listeners.Tests.Redis;
 
 public sealed class ConnectionTurnsSpec : ActorSpec
 {

@@ -2,7 +2,7 @@ using System.Net.Sockets;
 using System.Text;
 using KvStore.Parsers;
 
-namespace KvStore.Listeners.Tests.Resp;
+namespace KvStore.Listeners.Tests.Redis;
 
 /// <summary>Sends arbitrary input to the Redis listener while a valid client must continue to be served.</summary>
 public sealed class GeneratedClientsSpec(RespNode node) : IClassFixture<RespNode>

@@ -1,11 +1,10 @@
 using System.Buffers;
 using System.Text;
-using KvStore.Commands;
 using KvStore.Core.Identity;
-using KvStore.Listeners.Resp;
 using KvStore.Parsers;
+using KvStore.Redis.Server;
 
-namespace KvStore.Listeners.Tests.Resp;
+namespace KvStore.Listeners.Tests.Redis;
 
 /// <summary>
 /// Any input to the Redis listener yields commands or a protocol error, and uses memory in proportion to its size.

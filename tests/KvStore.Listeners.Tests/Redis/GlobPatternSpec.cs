@@ -1,9 +1,8 @@
 using System.Text;
 using System.Text.RegularExpressions;
-using KvStore.Commands;
 using KvStore.Core.Identity;
 
-namespace KvStore.Listeners.Tests.Resp;
+namespace KvStore.Listeners.Tests.Redis;
 
 /// <summary>The patterns of KEYS and SCAN.</summary>
 public sealed class GlobPatternSpec

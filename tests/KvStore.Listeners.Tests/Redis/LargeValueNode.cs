@@ -1,4 +1,4 @@
-namespace KvStore.Listeners.Tests.Resp;
+namespace KvStore.Listeners.Tests.Redis;
 
 /// <summary>
 /// A node with memtables of the default size. One large value would fill a test node's small memtable, and the engine refuses

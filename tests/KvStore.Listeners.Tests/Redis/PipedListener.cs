@@ -3,13 +3,14 @@ using System.IO.Pipelines;
 using System.Text;
 using Akka.Actor;
 using Akka.Configuration;
-using KvStore.Listeners.Keys;
-using KvStore.Listeners.Resp;
 using KvStore.Node.Settings;
+using KvStore.Ports;
+using KvStore.Ports.Keys;
+using KvStore.Redis.Server;
 using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Connections.Features;
 
-namespace KvStore.Listeners.Tests.Resp;
+namespace KvStore.Listeners.Tests.Redis;
 
 /// <summary>A Redis listener without a store, with additional commands, whose connections are pipes.</summary>
 internal sealed class PipedListener : IConnectionLifetimeNotificationFeature, IDisposable

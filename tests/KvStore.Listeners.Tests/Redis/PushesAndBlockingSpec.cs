@@ -1,9 +1,9 @@
-using KvStore.Commands;
-using KvStore.Listeners.Resp;
-using KvStore.Listeners.Resp.Pushes;
 using KvStore.Node.Memory;
+using KvStore.Redis.Commands;
+using KvStore.Redis.Server;
+using KvStore.Redis.Server.Pushes;
 
-namespace KvStore.Listeners.Tests.Resp;
+namespace KvStore.Listeners.Tests.Redis;
 
 /// <summary>Pushes and blocked commands on one connection, with commands whose completion the test controls.</summary>
 public sealed class PushesAndBlockingSpec : IDisposable

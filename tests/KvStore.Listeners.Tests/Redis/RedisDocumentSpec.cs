@@ -1,14 +1,15 @@
 using System.Runtime.CompilerServices;
 using Akka.Actor;
 using Akka.Configuration;
-using KvStore.Commands;
 using KvStore.Core.Accounts;
-using KvStore.Listeners.Keys;
-using KvStore.Listeners.Resp;
-using KvStore.Listeners.Resp.Accounts;
 using KvStore.Node.Settings;
+using KvStore.Ports;
+using KvStore.Ports.Keys;
+using KvStore.Redis.Commands;
+using KvStore.Redis.Server;
+using KvStore.Redis.Server.Accounts;
 
-namespace KvStore.Listeners.Tests.Resp;
+namespace KvStore.Listeners.Tests.Redis;
 
 /// <summary>Checks that docs/reference/redis-commands.md matches the command table. KV_REWRITE=1 regenerates it.</summary>
 public sealed class RedisDocumentSpec

@@ -1,10 +1,10 @@
 using System.Net.Sockets;
 using System.Text;
-using KvStore.Listeners.Resp;
 using KvStore.Node.Memory;
+using KvStore.Redis.Server;
 using Microsoft.Extensions.DependencyInjection;
 
-namespace KvStore.Listeners.Tests.Resp;
+namespace KvStore.Listeners.Tests.Redis;
 
 /// <summary>Tests large replies while other clients hold the node's memory.</summary>
 public sealed class ReservedRepliesSpec(LargeValueNode node) : IClassFixture<LargeValueNode>

@@ -1,8 +1,8 @@
 using System.Buffers;
 using System.Text;
-using KvStore.Listeners.Resp;
+using KvStore.Redis.Server;
 
-namespace KvStore.Listeners.Tests.Resp;
+namespace KvStore.Listeners.Tests.Redis;
 
 public sealed class RespCommandReaderSpec
 {

@@ -3,14 +3,15 @@ using System.IO.Pipelines;
 using System.Text;
 using Akka.Actor;
 using Akka.Configuration;
-using KvStore.Listeners.Keys;
-using KvStore.Listeners.Resp;
 using KvStore.Node.Memory;
 using KvStore.Node.Settings;
+using KvStore.Ports;
+using KvStore.Ports.Keys;
+using KvStore.Redis.Server;
 using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Connections.Features;
 
-namespace KvStore.Listeners.Tests.Resp;
+namespace KvStore.Listeners.Tests.Redis;
 
 /// <summary>One connection from its first byte to its last, without a socket and without a store.</summary>
 public sealed class RespConnectionHandlerSpec : IDisposable

@@ -3,7 +3,7 @@ using KvStore.Core.Buckets;
 using KvStore.Core.Coordination;
 using KvStore.Core.Identity;
 
-namespace KvStore.Listeners.Tests.Resp;
+namespace KvStore.Listeners.Tests.Redis;
 
 /// <summary>A single-node cluster with its Redis listener on a free port, for real connections.</summary>
 public class RespNode : NodeFixture

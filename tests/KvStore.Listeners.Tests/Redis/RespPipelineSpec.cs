@@ -1,13 +1,14 @@
 using System.IO.Pipelines;
 using System.Runtime.CompilerServices;
 using System.Text;
-using KvStore.Commands;
-using KvStore.Listeners.Resp;
-using KvStore.Listeners.Resp.Ordering;
+using KvStore.Ports;
+using KvStore.Redis.Commands;
+using KvStore.Redis.Server;
+using KvStore.Redis.Server.Ordering;
 using KvStore.Transport.Loop;
 using Microsoft.AspNetCore.Connections;
 
-namespace KvStore.Listeners.Tests.Resp;
+namespace KvStore.Listeners.Tests.Redis;
 
 /// <summary>Tests ordering on one connection, with commands whose completion the test controls.</summary>
 public sealed class RespPipelineSpec : IDisposable

@@ -1,7 +1,7 @@
-using KvStore.Listeners.Resp;
-using KvStore.Listeners.Resp.Statistics;
+using KvStore.Redis.Server;
+using KvStore.Redis.Server.Statistics;
 
-namespace KvStore.Listeners.Tests.Resp;
+namespace KvStore.Listeners.Tests.Redis;
 
 /// <summary>The counters behind INFO.</summary>
 public sealed class RespStatisticsSpec

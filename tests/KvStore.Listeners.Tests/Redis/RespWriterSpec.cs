@@ -1,10 +1,10 @@
 using System.Buffers;
 using System.Text;
-using KvStore.Commands;
-using KvStore.Commands.Codecs;
-using KvStore.Listeners.Resp;
+using KvStore.Redis.Commands;
+using KvStore.Redis.Commands.Codecs;
+using KvStore.Redis.Server;
 
-namespace KvStore.Listeners.Tests.Resp;
+namespace KvStore.Listeners.Tests.Redis;
 
 public sealed class RespWriterSpec
 {

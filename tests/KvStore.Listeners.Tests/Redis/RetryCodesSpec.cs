@@ -1,7 +1,7 @@
-using KvStore.Commands;
-using KvStore.Listeners.Resp;
+using KvStore.Redis.Commands;
+using KvStore.Redis.Server;
 
-namespace KvStore.Listeners.Tests.Resp;
+namespace KvStore.Listeners.Tests.Redis;
 
 /// <summary>The codes after which a client repeats a pipeline, on a connection that has not named its library.</summary>
 public sealed class RetryCodesSpec

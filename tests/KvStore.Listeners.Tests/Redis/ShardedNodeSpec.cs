@@ -1,4 +1,4 @@
-namespace KvStore.Listeners.Tests.Resp;
+namespace KvStore.Listeners.Tests.Redis;
 
 /// <summary>Concurrent pipelines on a node whose coordinators, replicas and logs have several shards.</summary>
 public sealed class ShardedNodeSpec : IAsyncLifetime

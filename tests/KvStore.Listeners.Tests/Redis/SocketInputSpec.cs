@@ -1,8 +1,8 @@
 using System.Buffers;
-using KvStore.Listeners.Resp.Sockets;
+using KvStore.Redis.Server.Sockets;
 using KvStore.Transport.Loop;
 
-namespace KvStore.Listeners.Tests.Resp;
+namespace KvStore.Listeners.Tests.Redis;
 
 /// <summary>Tests a connection's input, with a socket in memory.</summary>
 public sealed class SocketInputSpec

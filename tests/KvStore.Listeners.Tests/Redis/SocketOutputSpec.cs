@@ -1,9 +1,9 @@
 using System.Buffers;
 using System.IO.Pipelines;
-using KvStore.Listeners.Resp.Sockets;
+using KvStore.Redis.Server.Sockets;
 using KvStore.Transport.Loop;
 
-namespace KvStore.Listeners.Tests.Resp;
+namespace KvStore.Listeners.Tests.Redis;
 
 /// <summary>Tests a connection's output, with a pipe for its socket.</summary>
 public sealed class SocketOutputSpec

@@ -1,6 +1,6 @@
 using StackExchange.Redis;
 
-namespace KvStore.Listeners.Tests.Resp;
+namespace KvStore.Listeners.Tests.Redis;
 
 /// <summary>Tests StackExchange.Redis, the most common .NET client, which probes the server and adapts to its replies.</summary>
 public sealed class StackExchangeRedisSpec(RespNode node) : IClassFixture<RespNode>, IAsyncLifetime

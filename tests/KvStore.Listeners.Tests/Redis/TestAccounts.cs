@@ -2,13 +2,13 @@ using Akka.Actor;
 using Akka.Configuration;
 using Akka.Event;
 using KvStore.Core.Accounts;
-using KvStore.Listeners.Resp;
-using KvStore.Listeners.Resp.Accounts;
-using KvStore.Listeners.Security;
 using KvStore.Node.Accounts;
+using KvStore.Ports.Security;
+using KvStore.Redis.Server;
+using KvStore.Redis.Server.Accounts;
 using KvStore.Storage.Vfs;
 
-namespace KvStore.Listeners.Tests.Resp;
+namespace KvStore.Listeners.Tests.Redis;
 
 /// <summary>A Redis port without accounts or a password, for the tests that are not about rights.</summary>
 internal static class TestAccounts

@@ -1,5 +1,5 @@
-using KvStore.Listeners.Requests;
 using KvStore.Node.Memory;
+using KvStore.Ports.Requests;
 
 namespace KvStore.Listeners.Tests.Requests;
 

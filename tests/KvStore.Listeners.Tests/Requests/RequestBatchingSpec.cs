@@ -1,19 +1,20 @@
 using System.IO.Pipelines;
 using System.Text;
 using Akka.Actor;
-using KvStore.Commands;
 using KvStore.Core.Calls;
 using KvStore.Core.Identity;
-using KvStore.Listeners.Http;
-using KvStore.Listeners.Keys;
-using KvStore.Listeners.Requests;
-using KvStore.Listeners.Resp;
-using KvStore.Listeners.Resp.Ordering;
-using KvStore.Listeners.Tests.Resp;
+using KvStore.Http.Api;
+using KvStore.Listeners.Tests.Redis;
 using KvStore.Node.Actors;
 using KvStore.Node.Calls;
 using KvStore.Node.Memory;
 using KvStore.Node.Overload;
+using KvStore.Ports;
+using KvStore.Ports.Keys;
+using KvStore.Ports.Requests;
+using KvStore.Redis.Commands;
+using KvStore.Redis.Server;
+using KvStore.Redis.Server.Ordering;
 using KvStore.Wire;
 
 namespace KvStore.Listeners.Tests.Requests;

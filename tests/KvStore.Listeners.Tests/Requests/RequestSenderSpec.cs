@@ -1,13 +1,13 @@
 using System.Text;
 using Akka.Actor;
-using KvStore.Commands;
-using KvStore.Commands.Codecs;
 using KvStore.Core.Calls;
 using KvStore.Core.Identity;
 using KvStore.Core.Routing;
-using KvStore.Listeners.Keys;
-using KvStore.Listeners.Requests;
-using KvStore.Listeners.Runtime;
+using KvStore.Ports.Keys;
+using KvStore.Ports.Requests;
+using KvStore.Ports.Runtime;
+using KvStore.Redis.Commands;
+using KvStore.Redis.Commands.Codecs;
 using KvStore.Wire;
 using Microsoft.Extensions.Time.Testing;
 

@@ -1,8 +1,7 @@
 using System.Security.Cryptography.X509Certificates;
 using Akka.Configuration;
-using KvStore.Listeners.Security;
-using KvStore.Listeners.Settings;
 using KvStore.Node.Settings;
+using KvStore.Ports.Settings;
 using KvStore.Server.Settings;
 using KvStore.Transport.Tls;
 

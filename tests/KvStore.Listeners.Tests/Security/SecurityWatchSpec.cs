@@ -4,9 +4,8 @@ using Akka.Configuration;
 using Akka.Event;
 using Akka.TestKit;
 using Akka.TestKit.Configs;
-using KvStore.Listeners.Security;
-using KvStore.Listeners.Settings;
 using KvStore.Node.Settings;
+using KvStore.Ports.Settings;
 
 namespace KvStore.Listeners.Tests.Security;
 

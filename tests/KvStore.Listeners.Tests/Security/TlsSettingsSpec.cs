@@ -1,6 +1,6 @@
 using Akka.Configuration;
-using KvStore.Listeners.Settings;
 using KvStore.Node.Settings;
+using KvStore.Ports.Settings;
 
 namespace KvStore.Listeners.Tests.Security;
 

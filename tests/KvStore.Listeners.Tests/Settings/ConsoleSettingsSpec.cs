@@ -1,6 +1,5 @@
 using Akka.Configuration;
-using KvStore.Listeners.Palettes;
-using KvStore.Listeners.Settings;
+using KvStore.Http.Palettes;
 using KvStore.Node.Settings;
 
 namespace KvStore.Listeners.Tests.Settings;

@@ -1,8 +1,7 @@
 using System.Runtime.CompilerServices;
 using System.Text.RegularExpressions;
-using KvStore.Listeners.Security;
-using KvStore.Listeners.Settings;
 using KvStore.Node.Settings;
+using KvStore.Ports.Settings;
 using KvStore.Server.Settings;
 
 namespace KvStore.Listeners.Tests.Settings;

@@ -1,8 +1,4 @@
-using KvStore.Commands;
-using KvStore.Commands.Codecs;
-using KvStore.Commands.Copies;
-using KvStore.Commands.Scripts;
-using KvStore.Commands.Transactions;
+using KvStore.Backups.Full;
 using KvStore.Core.Accounts;
 using KvStore.Core.Announcements;
 using KvStore.Core.Buckets;
@@ -17,24 +13,28 @@ using KvStore.Core.Placement;
 using KvStore.Core.PubSub;
 using KvStore.Core.Replication;
 using KvStore.Core.Routing;
-using KvStore.Data.Backups;
-using KvStore.Listeners.Http;
-using KvStore.Listeners.Http.Accounts;
-using KvStore.Listeners.Http.Objects;
-using KvStore.Listeners.Resp;
-using KvStore.Listeners.Resp.Accounts;
-using KvStore.Listeners.Resp.Blocking;
-using KvStore.Listeners.Resp.Commands;
-using KvStore.Listeners.Resp.Monitoring;
-using KvStore.Listeners.Resp.PubSub;
-using KvStore.Listeners.Resp.Scripts;
-using KvStore.Listeners.Resp.Tracking;
-using KvStore.Listeners.Security;
+using KvStore.Http.Api;
+using KvStore.Http.Api.Accounts;
+using KvStore.Http.Api.Objects;
+using KvStore.Http.WebUi;
 using KvStore.Node.Accounts;
 using KvStore.Node.Announcements;
 using KvStore.Node.Clients;
 using KvStore.Node.RingOwner;
 using KvStore.Node.Settings;
+using KvStore.Redis.Commands;
+using KvStore.Redis.Commands.Codecs;
+using KvStore.Redis.Commands.Copies;
+using KvStore.Redis.Commands.Scripts;
+using KvStore.Redis.Commands.Transactions;
+using KvStore.Redis.Server;
+using KvStore.Redis.Server.Accounts;
+using KvStore.Redis.Server.Blocking;
+using KvStore.Redis.Server.Commands;
+using KvStore.Redis.Server.Monitoring;
+using KvStore.Redis.Server.PubSub;
+using KvStore.Redis.Server.Scripts;
+using KvStore.Redis.Server.Tracking;
 using KvStore.Wire;
 using Microsoft.AspNetCore.Server.Kestrel.Core;
 using static KvStore.Manual.LimitsPage;
@@ -230,7 +230,7 @@ public sealed class LimitsDocumentSpec
                 $"8 times the bytes of a value, minus 1. A read accepts up to {Number(uint.MaxValue)}", Error),
             ("expiry of a hash field",
                 $"2^{long.Log2(Core.Objects.Member.MaxExpiry + 1)} - 1 milliseconds since 1970, in the year 4199", Error),
-            ("concurrent `redis-cli --rdb` transfers from a node", Number(Listeners.Resp.Commands.SyncCommands.MaxTransfers),
+            ("concurrent `redis-cli --rdb` transfers from a node", Number(SyncCommands.MaxTransfers),
                 "`TRYAGAIN`"),
             ("text of a floating-point number", Bytes(OfCommands("FloatLiteral", "MaxBytes")), Error),
             ("concurrent commands on a connection that may return many members",
@@ -291,11 +291,11 @@ public sealed class LimitsDocumentSpec
             $"{Number(Constant(typeof(ListenerBindings), "HttpConnections"))} with TLS, within the limit of open files",
             "503, or the connection is closed"),
         ("values in transit, for all clients together", MemoryShare, "503"),
-        ("flushes and drops that `kv backup --list` shows", $"the last {Number(KvStore.Data.Archives.Catalog.MaxEvents)}",
+        ("flushes and drops that `kv backup --list` shows", $"the last {Number(KvStore.Backups.Continuous.Catalog.MaxEvents)}",
             "older ones are not shown, but can still be undone"),
         ("checkpoints of a node (a backup needs one or two)", Number(NodeCheckpoints.Most), "409, and the backup skips the node"),
         ("idle time of a checkpoint", $"{NodeCheckpoints.Lease.TotalMinutes} minutes", "the node deletes it"),
-        ("backups that read a node's commit log", Number(KvStore.Data.Backups.NodeLog.MaxReaders), "409"),
+        ("backups that read a node's commit log", Number(KvStore.Backups.Full.NodeLog.MaxReaders), "409"),
         ("commit log kept for backups", "`kv-store.storage.backup-log-bytes`, or the free disk space",
             "the slowest backup needs a new base of that node"),
         ("checkpoint requests that wait for the disk", Number(CheckpointEndpoints.MaxAtWork), "503"),
@@ -306,10 +306,10 @@ public sealed class LimitsDocumentSpec
         ("passwords that an account other than an admin sets in a minute, at one node",
             Number(CredentialEndpoints.MaxOwnPasswordsPerMinute), "429"),
         ("entries in one query of the audit log", Number(AuditEndpoints.MaxEntries), "400"),
-        ("history in the web UI", $"one hour, and {Listeners.WebUi.History.ClusterHistory.MaxEvents} events",
+        ("history in the web UI", $"one hour, and {KvStore.Http.WebUi.History.ClusterHistory.MaxEvents} events",
             "the oldest is dropped"),
         ("slow commands in the web UI",
-            $"{Constant(typeof(Listeners.WebUi.SlowLogView), "MaxCommands")}, and {ReportProtocol.MaxSlowCommands} of one node",
+            $"{Constant(typeof(SlowLogView), "MaxCommands")}, and {ReportProtocol.MaxSlowCommands} of one node",
             "older ones are not shown"),
         ("nesting of JSON parameters", "one level", "400"),
         ("request line", Bytes(Http.MaxRequestLineSize), "414, and the connection is closed"),

@@ -1,5 +1,5 @@
-using KvStore.Listeners.Settings;
 using KvStore.Node.Settings;
+using KvStore.Ports.Settings;
 
 namespace KvStore.Listeners.Tests.Settings;
 

@@ -1,6 +1,6 @@
 using System.Net;
-using KvStore.Listeners.Settings;
 using KvStore.Node.Settings;
+using KvStore.Ports.Settings;
 
 namespace KvStore.Listeners.Tests.Settings;
 

@@ -1,9 +1,9 @@
 using Akka.Configuration;
 using KvStore.Core.Links;
 using KvStore.Core.Replication;
-using KvStore.Listeners.Resp;
-using KvStore.Listeners.Settings;
 using KvStore.Node.Settings;
+using KvStore.Ports.Settings;
+using KvStore.Redis.Server;
 using KvStore.Server.Kubernetes;
 using KvStore.Server.Settings;
 using KvStore.Storage;

@@ -1,5 +1,5 @@
 using KvStore.Core.Identity;
-using KvStore.Listeners.WebUi.History;
+using KvStore.Http.WebUi.History;
 using static KvStore.Node.SampleHistory;
 using static KvStore.Wire.ReportProtocol;
 

@@ -1,5 +1,5 @@
 using KvStore.Core.Identity;
-using KvStore.Listeners.WebUi;
+using KvStore.Http.WebUi;
 using Microsoft.Extensions.Time.Testing;
 
 namespace KvStore.Listeners.Tests.WebUi;

@@ -1,6 +1,6 @@
 using System.Text.Json;
 using KvStore.Core.Identity;
-using KvStore.Listeners.WebUi.Playing;
+using KvStore.Http.WebUi.Playing;
 using Microsoft.Extensions.Time.Testing;
 
 namespace KvStore.Listeners.Tests.WebUi;

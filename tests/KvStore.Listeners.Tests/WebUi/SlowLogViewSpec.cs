@@ -2,7 +2,7 @@ using System.Net;
 using System.Text;
 using System.Text.Json;
 using KvStore.Listeners.Tests.Http;
-using KvStore.Listeners.Tests.Resp.Announcements;
+using KvStore.Listeners.Tests.Redis.Announcements;
 using KvStore.Wire;
 
 namespace KvStore.Listeners.Tests.WebUi;
@@ -36,7 +36,7 @@ public sealed class SlowLogViewSpec(HttpNode node) : IClassFixture<HttpNode>
 
         var id = node.Node.Settings.Id;
         var ask = new ReportProtocol.AskReport(id) { SlowCommands = ReportProtocol.MaxSlowCommands };
-        var reported = await Listeners.WebUi.MemberReports.Ask(node.Node, id, ask);
+        var reported = await KvStore.Http.WebUi.MemberReports.Ask(node.Node, id, ask);
         var bytes = WireCodec.EncodeNumbered(reported!);
         Assert.InRange(bytes.Length, 0, WireLimits.MaxLaterFields);
         var received = Assert.IsType<ReportProtocol.Reported>(WireCodec.DecodeNumbered(bytes));

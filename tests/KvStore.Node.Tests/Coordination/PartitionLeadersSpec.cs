@@ -1,6 +1,4 @@
 using Akka.Event;
-using KvStore.Commands;
-using KvStore.Commands.Codecs;
 using KvStore.Core;
 using KvStore.Core.Calls;
 using KvStore.Core.Coordination;
@@ -19,6 +17,8 @@ using KvStore.Node.Membership;
 using KvStore.Node.Memory;
 using KvStore.Node.Overload;
 using KvStore.Node.Settings;
+using KvStore.Redis.Commands;
+using KvStore.Redis.Commands.Codecs;
 using KvStore.Wire;
 
 namespace KvStore.Node.Tests.Coordination;

@@ -1,6 +1,4 @@
 using System.Text;
-using KvStore.Commands;
-using KvStore.Commands.Codecs;
 using KvStore.Core.Buckets;
 using KvStore.Core.Coordination;
 using KvStore.Core.Identity;
@@ -8,6 +6,8 @@ using KvStore.Core.SizeLimits;
 using KvStore.Node.Calls;
 using KvStore.Node.Memory;
 using KvStore.Node.Overload;
+using KvStore.Redis.Commands;
+using KvStore.Redis.Commands.Codecs;
 using KvStore.Wire;
 
 namespace KvStore.Node.Tests.Memory;

@@ -1,5 +1,3 @@
-using KvStore.Commands;
-using KvStore.Commands.Codecs;
 using KvStore.Core.Calls;
 using KvStore.Core.Identity;
 using KvStore.Core.Paxos;
@@ -12,6 +10,8 @@ using KvStore.Node.Membership;
 using KvStore.Node.Memory;
 using KvStore.Node.Overload;
 using KvStore.Node.Settings;
+using KvStore.Redis.Commands;
+using KvStore.Redis.Commands.Codecs;
 using KvStore.Wire;
 
 namespace KvStore.Node.Tests.Memory;

@@ -1,11 +1,11 @@
 using KvStore.Core.Identity;
 using KvStore.Core.PartitionLogs;
+using KvStore.DynamoDb.Tables;
+using KvStore.DynamoDb.Tables.Calls;
+using KvStore.DynamoDb.Tables.Definitions;
+using KvStore.DynamoDb.Tables.Errors;
+using KvStore.DynamoDb.Tables.Requests;
 using KvStore.Simulator.Tables;
-using KvStore.Tables;
-using KvStore.Tables.Calls;
-using KvStore.Tables.Definitions;
-using KvStore.Tables.Errors;
-using KvStore.Tables.Requests;
 using static KvStore.Simulator.Tables.TableRequests;
 
 namespace KvStore.Node.Tests.Tables;

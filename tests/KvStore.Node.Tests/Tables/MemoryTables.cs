@@ -6,12 +6,12 @@ using KvStore.Core.PartitionLogs;
 using KvStore.Core.Placement;
 using KvStore.Core.Rows;
 using KvStore.Core.Strong;
+using KvStore.DynamoDb.Tables.Calls;
+using KvStore.DynamoDb.Tables.Catalogue;
+using KvStore.DynamoDb.Tables.Partitions;
+using KvStore.DynamoDb.Tables.Transactions;
 using KvStore.Node.Tables;
 using KvStore.Simulator.Tables;
-using KvStore.Tables.Calls;
-using KvStore.Tables.Catalogue;
-using KvStore.Tables.Partitions;
-using KvStore.Tables.Transactions;
 
 namespace KvStore.Node.Tests.Tables;
 

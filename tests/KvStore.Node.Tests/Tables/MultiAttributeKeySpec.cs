@@ -1,10 +1,10 @@
 using KvStore.Core.Binary;
+using KvStore.DynamoDb.Tables.Definitions;
+using KvStore.DynamoDb.Tables.Errors;
+using KvStore.DynamoDb.Tables.Expressions;
+using KvStore.DynamoDb.Tables.Requests;
+using KvStore.DynamoDb.Tables.Values;
 using KvStore.Simulator.Tables;
-using KvStore.Tables.Definitions;
-using KvStore.Tables.Errors;
-using KvStore.Tables.Expressions;
-using KvStore.Tables.Requests;
-using KvStore.Tables.Values;
 using static KvStore.Simulator.Tables.TableRequests;
 
 namespace KvStore.Node.Tests.Tables;

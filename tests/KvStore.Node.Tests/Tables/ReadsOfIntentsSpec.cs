@@ -1,9 +1,9 @@
+using KvStore.DynamoDb.Tables.Calls;
+using KvStore.DynamoDb.Tables.Definitions;
+using KvStore.DynamoDb.Tables.Errors;
+using KvStore.DynamoDb.Tables.Requests;
+using KvStore.DynamoDb.Tables.Values;
 using KvStore.Simulator.Tables;
-using KvStore.Tables.Calls;
-using KvStore.Tables.Definitions;
-using KvStore.Tables.Errors;
-using KvStore.Tables.Requests;
-using KvStore.Tables.Values;
 using static KvStore.Node.Tests.Tables.CatalogueSpec;
 using static KvStore.Simulator.Tables.TableRequests;
 

@@ -1,6 +1,6 @@
 using KvStore.Core.Rows;
+using KvStore.DynamoDb.Tables.Partitions;
 using KvStore.Simulator.Tables;
-using KvStore.Tables.Partitions;
 using static KvStore.Simulator.Tables.TableRequests;
 
 namespace KvStore.Node.Tests.Tables;

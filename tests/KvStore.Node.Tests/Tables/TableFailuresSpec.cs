@@ -1,8 +1,8 @@
 using KvStore.Core.Calls;
 using KvStore.Core.Identity;
+using KvStore.DynamoDb.Tables.Calls;
+using KvStore.DynamoDb.Tables.Errors;
 using KvStore.Node.Tables;
-using KvStore.Tables.Calls;
-using KvStore.Tables.Errors;
 using KvStore.Wire;
 using static KvStore.Node.Tests.Tables.CatalogueSpec;
 using static KvStore.Simulator.Tables.TableRequests;

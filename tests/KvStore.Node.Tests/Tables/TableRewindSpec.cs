@@ -1,9 +1,9 @@
+using KvStore.DynamoDb.Tables.Calls;
+using KvStore.DynamoDb.Tables.Catalogue;
+using KvStore.DynamoDb.Tables.Definitions;
+using KvStore.DynamoDb.Tables.Errors;
+using KvStore.DynamoDb.Tables.Streams;
 using KvStore.Simulator.Tables;
-using KvStore.Tables.Calls;
-using KvStore.Tables.Catalogue;
-using KvStore.Tables.Definitions;
-using KvStore.Tables.Errors;
-using KvStore.Tables.Streams;
 using static KvStore.Simulator.Tables.TableRequests;
 
 namespace KvStore.Node.Tests.Tables;

@@ -1,10 +1,10 @@
 using KvStore.Core.PartitionLogs;
 using KvStore.Core.Rows;
+using KvStore.DynamoDb.Tables;
+using KvStore.DynamoDb.Tables.Catalogue;
+using KvStore.DynamoDb.Tables.Definitions;
+using KvStore.DynamoDb.Tables.Streams;
 using KvStore.Simulator.Tables;
-using KvStore.Tables;
-using KvStore.Tables.Catalogue;
-using KvStore.Tables.Definitions;
-using KvStore.Tables.Streams;
 using static KvStore.Simulator.Tables.TableRequests;
 
 namespace KvStore.Node.Tests.Tables;

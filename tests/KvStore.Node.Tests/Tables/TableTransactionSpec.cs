@@ -1,12 +1,12 @@
 using KvStore.Core.Identity;
 using KvStore.Core.PartitionLogs;
 using KvStore.Core.Rows;
+using KvStore.DynamoDb.Tables;
+using KvStore.DynamoDb.Tables.Calls;
+using KvStore.DynamoDb.Tables.Errors;
+using KvStore.DynamoDb.Tables.Requests;
 using KvStore.Node.Tables;
 using KvStore.Simulator.Tables;
-using KvStore.Tables;
-using KvStore.Tables.Calls;
-using KvStore.Tables.Errors;
-using KvStore.Tables.Requests;
 using static KvStore.Node.Tests.Tables.CatalogueSpec;
 using static KvStore.Simulator.Tables.TableRequests;
 

@@ -1,9 +1,9 @@
+using KvStore.DynamoDb.Tables.Definitions;
+using KvStore.DynamoDb.Tables.Errors;
+using KvStore.DynamoDb.Tables.Streams;
 using KvStore.Node.Tables;
 using KvStore.PlantedBugs;
 using KvStore.Simulator.Tables;
-using KvStore.Tables.Definitions;
-using KvStore.Tables.Errors;
-using KvStore.Tables.Streams;
 using static KvStore.Simulator.Tables.TableRequests;
 
 namespace KvStore.Node.Tests.Tables;

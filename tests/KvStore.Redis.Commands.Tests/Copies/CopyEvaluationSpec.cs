@@ -1,12 +1,12 @@
-using KvStore.Commands.Accounts;
-using KvStore.Commands.Copies;
-using KvStore.Commands.Transactions;
 using KvStore.Core.Accounts;
 using KvStore.Core.Identity;
 using KvStore.Core.Objects;
-using static KvStore.Commands.Tests.TestKeys;
+using KvStore.Redis.Commands.Accounts;
+using KvStore.Redis.Commands.Copies;
+using KvStore.Redis.Commands.Transactions;
+using static KvStore.Redis.Commands.Tests.TestKeys;
 
-namespace KvStore.Commands.Tests.Copies;
+namespace KvStore.Redis.Commands.Tests.Copies;
 
 /// <summary>Runs commands on copies of keys in memory, which the last byte of their names assigns to partitions.</summary>
 public sealed class CopyEvaluationSpec

@@ -1,8 +1,8 @@
-using KvStore.Commands.Copies;
 using KvStore.Core.Placement;
-using static KvStore.Commands.Tests.TestKeys;
+using KvStore.Redis.Commands.Copies;
+using static KvStore.Redis.Commands.Tests.TestKeys;
 
-namespace KvStore.Commands.Tests.Copies;
+namespace KvStore.Redis.Commands.Tests.Copies;
 
 /// <summary>The listings of a script. A key's position is its length.</summary>
 public sealed class KeyListingsSpec

@@ -1,9 +1,9 @@
 using System.Text;
-using KvStore.Commands.Dumps;
 using KvStore.Parsers;
+using KvStore.Redis.Commands.Dumps;
 using KvStore.RedisDumps;
 
-namespace KvStore.Commands.Tests.Dumps;
+namespace KvStore.Redis.Commands.Tests.Dumps;
 
 /// <summary>Snapshots of real servers, and records that none of them writes by default.</summary>
 public sealed class RdbFileSpec

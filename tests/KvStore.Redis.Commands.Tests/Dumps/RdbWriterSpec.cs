@@ -1,9 +1,9 @@
 using System.Text;
-using KvStore.Commands.Dumps;
-using KvStore.Commands.Streams;
 using KvStore.Core.Objects;
+using KvStore.Redis.Commands.Dumps;
+using KvStore.Redis.Commands.Streams;
 
-namespace KvStore.Commands.Tests.Dumps;
+namespace KvStore.Redis.Commands.Tests.Dumps;
 
 /// <summary>Streams and expiries of fields on their way to and from a real redis-server, in payloads and in files.</summary>
 public sealed class RdbWriterSpec : IDisposable

@@ -1,8 +1,8 @@
 using System.Text;
-using KvStore.Commands.Streams;
+using KvStore.Redis.Commands.Streams;
 using KvStore.RedisDumps;
 
-namespace KvStore.Commands.Tests.Dumps;
+namespace KvStore.Redis.Commands.Tests.Dumps;
 
 /// <summary>RESTORE of what real servers returned for DUMP.</summary>
 public sealed class ServerPayloadsSpec

@@ -1,8 +1,8 @@
-using KvStore.Commands.Arrays;
-using KvStore.Commands.Calls;
 using KvStore.Core.Objects;
+using KvStore.Redis.Commands.Arrays;
+using KvStore.Redis.Commands.Calls;
 
-namespace KvStore.Commands.Tests.Objects;
+namespace KvStore.Redis.Commands.Tests.Objects;
 
 /// <summary>What the comparison with redis-server cannot show.</summary>
 public sealed class ArraysSpec

@@ -1,6 +1,6 @@
 using System.Globalization;
 
-namespace KvStore.Commands.Tests.Objects;
+namespace KvStore.Redis.Commands.Tests.Objects;
 
 /// <summary>Compares bitmaps, HyperLogLogs and geospatial indexes with a real redis-server, and tests their limits.</summary>
 [Trait("Run", "Release")]

@@ -1,6 +1,6 @@
 using System.Text;
 
-namespace KvStore.Commands.Tests.Objects;
+namespace KvStore.Redis.Commands.Tests.Objects;
 
 /// <summary>DUMP and RESTORE between these commands and a real redis-server.</summary>
 public sealed class DumpsSpec

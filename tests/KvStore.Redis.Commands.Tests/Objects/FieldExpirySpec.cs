@@ -1,10 +1,10 @@
-using KvStore.Commands.Calls;
-using KvStore.Commands.Objects;
 using KvStore.Core.Clocks;
 using KvStore.Core.Identity;
 using KvStore.Core.Objects;
+using KvStore.Redis.Commands.Calls;
+using KvStore.Redis.Commands.Objects;
 
-namespace KvStore.Commands.Tests.Objects;
+namespace KvStore.Redis.Commands.Tests.Objects;
 
 /// <summary>The commands on hashes while time passes, which a comparison with redis-server cannot control.</summary>
 public sealed class FieldExpirySpec

@@ -1,11 +1,11 @@
 using System.Text;
-using KvStore.Commands.Objects;
 using KvStore.Core.Causality;
 using KvStore.Core.Cells;
 using KvStore.Core.Identity;
 using KvStore.Core.Objects;
+using KvStore.Redis.Commands.Objects;
 
-namespace KvStore.Commands.Tests.Objects;
+namespace KvStore.Redis.Commands.Tests.Objects;
 
 /// <summary>Tests commands on objects of a few hundred pages, and counts the page reads.</summary>
 public sealed class LargeObjectsSpec

@@ -1,9 +1,9 @@
 using System.Globalization;
 using System.Text;
-using KvStore.Commands.Objects;
-using KvStore.Commands.Transactions;
+using KvStore.Redis.Commands.Objects;
+using KvStore.Redis.Commands.Transactions;
 
-namespace KvStore.Commands.Tests.Objects;
+namespace KvStore.Redis.Commands.Tests.Objects;
 
 /// <summary>
 /// Tests the aspects of the type commands that a comparison with redis-server does not cover: randomness, cursors, cluster

@@ -1,9 +1,9 @@
 using System.Buffers;
-using KvStore.Commands.Codecs;
-using KvStore.Commands.Objects;
 using KvStore.Core.Objects;
+using KvStore.Redis.Commands.Codecs;
+using KvStore.Redis.Commands.Objects;
 
-namespace KvStore.Commands.Tests.Objects;
+namespace KvStore.Redis.Commands.Tests.Objects;
 
 public sealed class PackedStringsSpec
 {

@@ -1,10 +1,10 @@
-using KvStore.Commands.Tests.Streams;
 using KvStore.Core.Causality;
 using KvStore.Core.Cells;
 using KvStore.Core.Identity;
 using KvStore.Core.Objects;
+using KvStore.Redis.Commands.Tests.Streams;
 
-namespace KvStore.Commands.Tests.Objects;
+namespace KvStore.Redis.Commands.Tests.Objects;
 
 /// <summary>A command that builds an object anew must not undo concurrent changes to the members that it keeps.</summary>
 public sealed class RebuildMergeSpec

@@ -1,6 +1,6 @@
-using KvStore.Commands.Objects;
+using KvStore.Redis.Commands.Objects;
 
-namespace KvStore.Commands.Tests.Objects;
+namespace KvStore.Redis.Commands.Tests.Objects;
 
 public sealed class SeenPopSpec
 {

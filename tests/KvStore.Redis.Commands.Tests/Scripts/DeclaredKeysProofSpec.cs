@@ -1,7 +1,7 @@
 using System.Text;
-using KvStore.Commands.Scripts;
+using KvStore.Redis.Commands.Scripts;
 
-namespace KvStore.Commands.Tests.Scripts;
+namespace KvStore.Redis.Commands.Tests.Scripts;
 
 /// <summary>The scripts of common programs are proven, and no proven script uses an undeclared key.</summary>
 public sealed class DeclaredKeysProofSpec

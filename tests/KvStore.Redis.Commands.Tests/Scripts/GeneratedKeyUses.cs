@@ -1,4 +1,4 @@
-namespace KvStore.Commands.Tests.Scripts;
+namespace KvStore.Redis.Commands.Tests.Scripts;
 
 /// <summary>
 /// Generates scripts that mostly use their declared keys, and now and then reach another key in some indirect way. A seed always

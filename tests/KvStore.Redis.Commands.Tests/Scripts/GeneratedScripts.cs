@@ -1,4 +1,4 @@
-namespace KvStore.Commands.Tests.Scripts;
+namespace KvStore.Redis.Commands.Tests.Scripts;
 
 /// <summary>
 /// Generates scripts that use commands, arithmetic, strings, patterns and the libraries; some of them fail. A seed always yields

@@ -1,7 +1,7 @@
-using KvStore.Commands.Scripts;
-using KvStore.Commands.Transactions;
+using KvStore.Redis.Commands.Scripts;
+using KvStore.Redis.Commands.Transactions;
 
-namespace KvStore.Commands.Tests.Scripts;
+namespace KvStore.Redis.Commands.Tests.Scripts;
 
 /// <summary>Every script terminates, and leaves nothing behind except its changes.</summary>
 public sealed class SandboxSpec

@@ -1,6 +1,6 @@
-using static KvStore.Commands.Tests.TestKeys;
+using static KvStore.Redis.Commands.Tests.TestKeys;
 
-namespace KvStore.Commands.Tests.Scripts;
+namespace KvStore.Redis.Commands.Tests.Scripts;
 
 /// <summary>A script ends as soon as its node has no memory for what it has built outside Lua.</summary>
 public sealed class ScriptMemorySpec

@@ -1,4 +1,4 @@
-namespace KvStore.Commands.Tests.Scripts;
+namespace KvStore.Redis.Commands.Tests.Scripts;
 
 /// <summary>
 /// Runs the same scripts on a real redis-server and on our implementation. The replies, errors and resulting values must be

@@ -1,11 +1,11 @@
-using KvStore.Commands.Streams;
 using KvStore.Core.Causality;
 using KvStore.Core.Cells;
 using KvStore.Core.Identity;
 using KvStore.Core.Objects;
-using StreamContent = KvStore.Commands.Streams.StreamContent;
+using KvStore.Redis.Commands.Streams;
+using StreamContent = KvStore.Redis.Commands.Streams.StreamContent;
 
-namespace KvStore.Commands.Tests.Streams;
+namespace KvStore.Redis.Commands.Tests.Streams;
 
 /// <summary>Tests commands on a stream of thousands of pages, and counts the page reads.</summary>
 public sealed class LargeStreamSpec

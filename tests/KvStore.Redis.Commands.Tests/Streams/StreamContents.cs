@@ -1,8 +1,8 @@
-using KvStore.Commands.Dumps;
-using KvStore.Commands.Streams;
 using KvStore.Core.Objects;
+using KvStore.Redis.Commands.Dumps;
+using KvStore.Redis.Commands.Streams;
 
-namespace KvStore.Commands.Tests.Streams;
+namespace KvStore.Redis.Commands.Tests.Streams;
 
 internal static class StreamContents
 {

@@ -1,7 +1,7 @@
 using System.Globalization;
-using KvStore.Commands.Streams;
+using KvStore.Redis.Commands.Streams;
 
-namespace KvStore.Commands.Tests.Streams;
+namespace KvStore.Redis.Commands.Tests.Streams;
 
 /// <summary>Tests what a stream becomes when both sides of a network partition have changed it.</summary>
 public sealed class StreamMergeSpec
@@ -59,7 +59,7 @@ public sealed class StreamMergeSpec
         _a.Add("read");
         _a.Deliver();
         StreamReplica.Heal(_a, _b);
-        var members = Commands.Streams.StreamContent.Of(_a.Members).ToMembers()!;
+        var members = KvStore.Redis.Commands.Streams.StreamContent.Of(_a.Members).ToMembers()!;
         var restored = new TestKeys { ["k"] = KeyValue.Of(members) };
         Assert.Contains("late", restored.Ask(100, "XREADGROUP GROUP g c STREAMS k >".Split(' ')), StringComparison.Ordinal);
     }

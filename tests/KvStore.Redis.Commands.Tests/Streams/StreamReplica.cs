@@ -4,7 +4,7 @@ using KvStore.Core.Cells;
 using KvStore.Core.Identity;
 using KvStore.Core.Objects;
 
-namespace KvStore.Commands.Tests.Streams;
+namespace KvStore.Redis.Commands.Tests.Streams;
 
 /// <summary>One replica of the stream <c>k</c>, which runs commands and merges as in a bucket with siblings.</summary>
 /// <param name="node">The node's number.</param>

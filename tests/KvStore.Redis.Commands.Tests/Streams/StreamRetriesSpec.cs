@@ -1,7 +1,7 @@
-using KvStore.Commands.Dumps;
 using KvStore.Core.Objects;
+using KvStore.Redis.Commands.Dumps;
 
-namespace KvStore.Commands.Tests.Streams;
+namespace KvStore.Redis.Commands.Tests.Streams;
 
 /// <summary>Idempotent additions, and released and claimed entries, while time passes.</summary>
 public sealed class StreamRetriesSpec

@@ -7,11 +7,11 @@ using KvStore.Core.Health;
 using KvStore.Core.Identity;
 using KvStore.Core.Membership;
 using KvStore.Core.Placement;
+using KvStore.DynamoDb.Tables.Errors;
 using KvStore.Node.RingOwner;
 using KvStore.Simulator.Applications;
 using KvStore.Simulator.Machines;
 using KvStore.Simulator.Tables;
-using KvStore.Tables.Errors;
 using KvStore.Wire;
 
 namespace KvStore.Simulator.Tests.Applications;

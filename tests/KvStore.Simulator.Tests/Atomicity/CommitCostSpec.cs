@@ -1,7 +1,7 @@
-using KvStore.Commands.Codecs;
-using KvStore.Commands.Transactions;
 using KvStore.Core.Transactions;
-using KvStore.Listeners.Keys;
+using KvStore.Ports.Transactions;
+using KvStore.Redis.Commands.Codecs;
+using KvStore.Redis.Commands.Transactions;
 using KvStore.Simulator.Machines;
 using KvStore.Simulator.Redis;
 using static KvStore.Simulator.Tests.Redis.RedisScript;

@@ -1,9 +1,9 @@
-using KvStore.Commands.Codecs;
-using KvStore.Commands.Transactions;
 using KvStore.Core.Calls;
 using KvStore.Core.Transactions;
 using KvStore.Data;
-using KvStore.Listeners.Keys;
+using KvStore.Ports.Transactions;
+using KvStore.Redis.Commands.Codecs;
+using KvStore.Redis.Commands.Transactions;
 using KvStore.Simulator.Machines;
 using KvStore.Simulator.Redis;
 using KvStore.Simulator.Tests.Redis;

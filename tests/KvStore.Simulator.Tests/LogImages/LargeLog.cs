@@ -5,12 +5,12 @@ using KvStore.Core.Identity;
 using KvStore.Core.Journals;
 using KvStore.Core.PartitionLogs;
 using KvStore.Core.Placement;
+using KvStore.DynamoDb.Tables.Partitions;
 using KvStore.Node.Calls;
 using KvStore.Simulator.Scenarios;
 using KvStore.Simulator.Tables;
 using KvStore.Simulator.Worlds;
 using KvStore.Storage.Vfs;
-using KvStore.Tables.Partitions;
 using KvStore.Wire;
 
 namespace KvStore.Simulator.Tests.LogImages;

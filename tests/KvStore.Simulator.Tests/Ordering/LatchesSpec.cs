@@ -1,5 +1,4 @@
 using Akka.Actor;
-using KvStore.Commands;
 using KvStore.Core.Buckets;
 using KvStore.Core.Calls;
 using KvStore.Core.Causality;
@@ -7,6 +6,7 @@ using KvStore.Core.Coordination;
 using KvStore.Core.Identity;
 using KvStore.Core.Latches;
 using KvStore.Node.Transactions;
+using KvStore.Redis.Commands;
 using KvStore.Simulator.Machines;
 using KvStore.Simulator.Redis;
 using KvStore.Simulator.Worlds;

@@ -1,11 +1,11 @@
-using KvStore.Commands.Codecs;
-using KvStore.Commands.Transactions;
 using KvStore.Core.Calls;
 using KvStore.Core.Identity;
 using KvStore.Core.Transactions;
-using KvStore.Listeners.Keys;
 using KvStore.Node.Actors;
 using KvStore.Node.Calls;
+using KvStore.Ports.Transactions;
+using KvStore.Redis.Commands.Codecs;
+using KvStore.Redis.Commands.Transactions;
 using KvStore.Simulator.Redis;
 using static KvStore.Simulator.Tests.Redis.RedisScript;
 

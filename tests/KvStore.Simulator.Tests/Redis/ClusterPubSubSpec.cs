@@ -1,5 +1,5 @@
 using KvStore.Core.Identity;
-using KvStore.Listeners.Resp.Slots;
+using KvStore.Redis.Server.Slots;
 using KvStore.Simulator.Redis;
 using static KvStore.Simulator.Tests.Redis.RedisScript;
 

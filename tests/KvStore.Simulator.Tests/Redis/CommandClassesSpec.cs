@@ -1,4 +1,4 @@
-using KvStore.Commands;
+using KvStore.Redis.Commands;
 using KvStore.Simulator.Redis;
 using static KvStore.Simulator.Tests.Redis.RedisScript;
 

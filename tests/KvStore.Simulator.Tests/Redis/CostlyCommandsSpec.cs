@@ -1,8 +1,8 @@
 using Akka.Actor;
-using KvStore.Commands;
-using KvStore.Commands.Codecs;
 using KvStore.Core.Calls;
 using KvStore.Core.Identity;
+using KvStore.Redis.Commands;
+using KvStore.Redis.Commands.Codecs;
 using KvStore.Simulator.Redis;
 using KvStore.Wire;
 using static KvStore.Simulator.Tests.Redis.RedisScript;

@@ -1,6 +1,6 @@
 using KvStore.Core.Calls;
 using KvStore.Core.Identity;
-using KvStore.Listeners.Keys;
+using KvStore.Ports.Keys;
 using KvStore.Simulator.Machines;
 using KvStore.Simulator.Redis;
 using static KvStore.Simulator.Tests.Redis.RedisScript;

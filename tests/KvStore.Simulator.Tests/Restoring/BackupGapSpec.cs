@@ -1,6 +1,6 @@
 using Akka.Actor;
+using KvStore.Backups.Full;
 using KvStore.Core.Placement;
-using KvStore.Data.Backups;
 using KvStore.Node.RingOwner;
 using KvStore.Simulator.Machines;
 using KvStore.Simulator.Restoring;

@@ -1,4 +1,4 @@
-using KvStore.Data.Archives;
+using KvStore.Backups.Continuous;
 using KvStore.Simulator.Restoring;
 using KvStore.Simulator.Worlds;
 

@@ -5,6 +5,7 @@ using KvStore.Core.Coordination;
 using KvStore.Core.Identity;
 using KvStore.Core.Placement;
 using KvStore.Node.AntiEntropy;
+using KvStore.Redis.Commands;
 using KvStore.Simulator.Worlds;
 
 namespace KvStore.Simulator.Tests;
@@ -67,7 +68,7 @@ internal sealed class ExpiryCluster
         var (result, answers) = await new CommandSession(World, Cluster, ++_sessions) { Node = node }
             .Send(KeyOf(bucket, steps[0][1]), steps);
         Assert.Equal(RequestResult.Done, result);
-        return answers![^1] is Commands.Reply.Status status ? status.Word : string.Join(' ', CommandSession.TextsOf(answers[^1]));
+        return answers![^1] is Reply.Status status ? status.Word : string.Join(' ', CommandSession.TextsOf(answers[^1]));
     }
 
     /// <summary>Runs anti-entropy on one partition, which raises the watermarks that reaping needs.</summary>

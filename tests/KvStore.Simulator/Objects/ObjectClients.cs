@@ -1,7 +1,7 @@
-using KvStore.Commands;
 using KvStore.Core.Calls;
 using KvStore.Core.Identity;
 using KvStore.Core.Objects;
+using KvStore.Redis.Commands;
 using KvStore.Simulator.Worlds;
 
 namespace KvStore.Simulator.Objects;

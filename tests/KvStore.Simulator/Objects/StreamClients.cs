@@ -1,8 +1,8 @@
 using System.Text;
-using KvStore.Commands;
-using KvStore.Commands.Streams;
 using KvStore.Core.Calls;
 using KvStore.Core.Identity;
+using KvStore.Redis.Commands;
+using KvStore.Redis.Commands.Streams;
 using KvStore.Simulator.Worlds;
 
 namespace KvStore.Simulator.Objects;

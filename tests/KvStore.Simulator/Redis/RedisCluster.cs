@@ -3,9 +3,9 @@ using KvStore.Core.Buckets;
 using KvStore.Core.Calls;
 using KvStore.Core.Coordination;
 using KvStore.Core.Identity;
-using KvStore.Listeners.Resp.Slots;
 using KvStore.Node.RingOwner;
 using KvStore.Node.Settings;
+using KvStore.Redis.Server.Slots;
 using KvStore.Simulator.Applications;
 using KvStore.Simulator.Worlds;
 

@@ -1,16 +1,16 @@
 using System.Text;
-using KvStore.Cli.Restoring;
+using KvStore.Backups.Full;
+using KvStore.Cli.Backups.Restore;
 using KvStore.Core.Buckets;
 using KvStore.Core.Calls;
 using KvStore.Core.Identity;
 using KvStore.Core.Journals;
 using KvStore.Core.Rows;
 using KvStore.Core.SortedRows;
-using KvStore.Data.Backups;
+using KvStore.DynamoDb.Tables.Values;
 using KvStore.Simulator.Applications;
 using KvStore.Simulator.Tables;
 using KvStore.Storage.Vfs;
-using KvStore.Tables.Values;
 
 namespace KvStore.Simulator.Restoring;
 

@@ -3,12 +3,12 @@ using Akka.Streams.Dsl;
 using KvStore.Client;
 using KvStore.Core.Calls;
 using KvStore.Core.Identity;
+using KvStore.DynamoDb.Tables.Errors;
+using KvStore.DynamoDb.Tables.Requests;
 using KvStore.Simulator.Applications;
 using KvStore.Simulator.Redis;
 using KvStore.Simulator.Tables;
 using KvStore.Simulator.Worlds;
-using KvStore.Tables.Errors;
-using KvStore.Tables.Requests;
 
 namespace KvStore.Simulator.Restoring;
 

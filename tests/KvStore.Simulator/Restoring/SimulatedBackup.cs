@@ -1,8 +1,8 @@
-using KvStore.Cli.Restoring;
+using KvStore.Backups.Continuous;
+using KvStore.Backups.Full;
+using KvStore.Cli.Backups.Restore;
 using KvStore.Core.Identity;
 using KvStore.Core.Placement;
-using KvStore.Data.Archives;
-using KvStore.Data.Backups;
 using KvStore.Simulator.Runtime;
 using KvStore.Simulator.Worlds;
 using KvStore.Storage.Vfs;

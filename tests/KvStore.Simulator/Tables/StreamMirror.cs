@@ -1,6 +1,6 @@
+using KvStore.DynamoDb.Tables.Streams;
+using KvStore.DynamoDb.Tables.Values;
 using KvStore.Node.Tables;
-using KvStore.Tables.Streams;
-using KvStore.Tables.Values;
 using static KvStore.Simulator.Tables.TableRequests;
 
 namespace KvStore.Simulator.Tables;

@@ -1,10 +1,10 @@
 using KvStore.Core.Buckets;
 using KvStore.Core.Calls;
 using KvStore.Core.Rows;
+using KvStore.DynamoDb.Tables.Definitions;
+using KvStore.DynamoDb.Tables.Partitions;
+using KvStore.DynamoDb.Tables.Streams;
 using KvStore.Simulator.Worlds;
-using KvStore.Tables.Definitions;
-using KvStore.Tables.Partitions;
-using KvStore.Tables.Streams;
 using static KvStore.Simulator.Tables.TableRequests;
 
 namespace KvStore.Simulator.Tables;

@@ -2,12 +2,12 @@ using System.Globalization;
 using System.Text;
 using System.Text.Json;
 using KvStore.Core.Binary;
+using KvStore.DynamoDb.Tables.Definitions;
+using KvStore.DynamoDb.Tables.Requests;
+using KvStore.DynamoDb.Tables.Transactions;
+using KvStore.DynamoDb.Tables.Validation;
+using KvStore.DynamoDb.Tables.Values;
 using KvStore.Node.Tables;
-using KvStore.Tables.Definitions;
-using KvStore.Tables.Requests;
-using KvStore.Tables.Transactions;
-using KvStore.Tables.Validation;
-using KvStore.Tables.Values;
 
 namespace KvStore.Simulator.Tables;
 

@@ -1,8 +1,8 @@
 using KvStore.Core.Calls;
+using KvStore.DynamoDb.Tables.Errors;
 using KvStore.Node;
 using KvStore.Node.Tables;
 using KvStore.Simulator.Worlds;
-using KvStore.Tables.Errors;
 
 namespace KvStore.Simulator.Tables;
 

@@ -1,6 +1,6 @@
 using KvStore.Core.Calls;
+using KvStore.DynamoDb.Tables.Errors;
 using KvStore.Simulator.Worlds;
-using KvStore.Tables.Errors;
 using static KvStore.Simulator.Tables.TableRequests;
 
 namespace KvStore.Simulator.Tables;

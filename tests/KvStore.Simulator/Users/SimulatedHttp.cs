@@ -1,9 +1,9 @@
 using System.Net;
 using System.Net.Http.Headers;
 using System.Runtime.CompilerServices;
-using KvStore.Listeners.Http;
-using KvStore.Listeners.Keys;
+using KvStore.Http.Api;
 using KvStore.Node.Accounts;
+using KvStore.Ports.Keys;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Http.Features;
 using Microsoft.Extensions.DependencyInjection;

@@ -1,6 +1,7 @@
 using System.Text;
-using KvStore.Cli.Exports;
-using KvStore.Cli.Rows;
+using KvStore.Cli.Transfer;
+using KvStore.Cli.Transfer.Formats;
+using KvStore.Cli.Transfer.Keys;
 using KvStore.Core.Identity;
 using KvStore.Simulator.Applications;
 using KvStore.Simulator.Expectations;

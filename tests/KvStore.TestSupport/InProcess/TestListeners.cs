@@ -1,8 +1,8 @@
 using Akka.Configuration;
 using KvStore.Listeners;
-using KvStore.Listeners.Settings;
 using KvStore.Node;
 using KvStore.Node.Settings;
+using KvStore.Ports.Settings;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.Extensions.Logging;
 

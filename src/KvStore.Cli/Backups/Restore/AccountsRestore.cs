@@ -1,12 +1,12 @@
 using System.Text.Json;
+using KvStore.Backups.Full;
 using KvStore.Cli.Accounts;
 using KvStore.Cli.Commands;
 using KvStore.Cli.Nodes;
 using KvStore.Cli.Output;
-using KvStore.Data.Backups;
 using KvStore.Wire;
 
-namespace KvStore.Cli.Restoring;
+namespace KvStore.Cli.Backups.Restore;
 
 /// <summary>
 /// Adds a backup's accounts and revoked certificates to the cluster, in one change. That change must be the last request of a

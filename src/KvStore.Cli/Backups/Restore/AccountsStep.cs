@@ -1,10 +1,10 @@
 using System.Text.Json;
+using KvStore.Backups.Full;
 using KvStore.Cli.Commands;
 using KvStore.Cli.Nodes;
 using KvStore.Cli.Output;
-using KvStore.Data.Backups;
 
-namespace KvStore.Cli.Restoring;
+namespace KvStore.Cli.Backups.Restore;
 
 /// <summary>
 /// The last step of a full restore, which restores the accounts and revoked certificates. Not thread-safe.

@@ -3,9 +3,9 @@ using KvStore.Core.Buckets;
 using KvStore.Core.Calls;
 using KvStore.Core.Identity;
 using KvStore.Core.Objects;
-using KvStore.Tables.Catalogue;
+using KvStore.DynamoDb.Tables.Catalogue;
 
-namespace KvStore.Cli.Restoring;
+namespace KvStore.Cli.Backups.Restore;
 
 /// <summary>
 /// A first pass over all data to be restored, made before anything is changed. It collects sizes and problems, and excludes

@@ -2,7 +2,7 @@ using System.Security.Cryptography;
 using KvStore.Core.Calls;
 using KvStore.Core.Identity;
 
-namespace KvStore.Cli.Restoring;
+namespace KvStore.Cli.Backups.Restore;
 
 /// <summary>Sends the keys of a backup, several batches at a time.</summary>
 internal sealed class BatchSender(MergedBackup backup, TargetCluster target, RestoreSelection selection, bool replaces)

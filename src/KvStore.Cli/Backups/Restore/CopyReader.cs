@@ -1,3 +1,4 @@
+using KvStore.Backups.Full;
 using KvStore.Core.Causality;
 using KvStore.Core.Cells;
 using KvStore.Core.Identity;
@@ -6,12 +7,11 @@ using KvStore.Core.Paxos;
 using KvStore.Core.Restoring;
 using KvStore.Core.Rows;
 using KvStore.Data;
-using KvStore.Data.Backups;
 using KvStore.Storage;
 using KvStore.Upgrade.Registers;
 using KvStore.Wire;
 
-namespace KvStore.Cli.Restoring;
+namespace KvStore.Cli.Backups.Restore;
 
 /// <summary>
 /// Reads the records of one node's copy in a backup. Unreadable data throws <see cref="DamagedCopyException"/>. Not thread-safe.

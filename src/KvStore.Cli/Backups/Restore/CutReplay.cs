@@ -1,15 +1,15 @@
+using KvStore.Backups.Continuous;
+using KvStore.Backups.Full;
 using KvStore.Core.Identity;
 using KvStore.Core.PartitionLogs;
 using KvStore.Core.Placement;
 using KvStore.Core.Rows;
 using KvStore.Data;
-using KvStore.Data.Archives;
-using KvStore.Data.Backups;
 using KvStore.Storage;
 using KvStore.Upgrade.Rings;
 using KvStore.Wire;
 
-namespace KvStore.Cli.Restoring;
+namespace KvStore.Cli.Backups.Restore;
 
 /// <summary>
 /// Rebuilds the disks of all nodes as of one cut, and describes them like a backup of that moment.

@@ -4,7 +4,7 @@ using KvStore.Core.Buckets;
 using KvStore.Core.Identity;
 using KvStore.Core.Placement;
 
-namespace KvStore.Cli.Restoring;
+namespace KvStore.Cli.Backups.Restore;
 
 /// <summary>What a full restore has left to do.</summary>
 /// <param name="From">The first partition of the backup that an earlier run has not finished.</param>

@@ -1,17 +1,17 @@
+using KvStore.Backups.Continuous;
+using KvStore.Backups.Full;
 using KvStore.Core.PartitionLogs;
 using KvStore.Core.Placement;
 using KvStore.Core.Rows;
 using KvStore.Data;
-using KvStore.Data.Archives;
-using KvStore.Data.Backups;
+using KvStore.DynamoDb.Tables.Catalogue;
+using KvStore.DynamoDb.Tables.Definitions;
+using KvStore.DynamoDb.Tables.Restoring;
 using KvStore.Storage.Format;
-using KvStore.Tables.Catalogue;
-using KvStore.Tables.Definitions;
-using KvStore.Tables.Restoring;
 using KvStore.Upgrade.Rings;
 using KvStore.Wire;
 
-namespace KvStore.Cli.Restoring;
+namespace KvStore.Cli.Backups.Restore;
 
 /// <summary>Finds, in a node's commit log, the first write with which a restore lacks a bucket's keys or a table.</summary>
 internal static class LogEvents

@@ -1,4 +1,3 @@
-using KvStore.Commands;
 using KvStore.Core.Calls;
 using KvStore.Core.Causality;
 using KvStore.Core.Decisions;
@@ -9,11 +8,12 @@ using KvStore.Core.Placement;
 using KvStore.Core.Restoring;
 using KvStore.Core.Rows;
 using KvStore.Core.Transactions;
-using KvStore.Tables.Restoring;
+using KvStore.DynamoDb.Tables.Restoring;
+using KvStore.Redis.Commands;
 using KvStore.Upgrade.Registers;
 using KvStore.Upgrade.Rings;
 
-namespace KvStore.Cli.Restoring;
+namespace KvStore.Cli.Backups.Restore;
 
 /// <summary>
 /// Merges the copies in a backup into one key sequence per part. It holds only a few records and pages of each copy in memory.

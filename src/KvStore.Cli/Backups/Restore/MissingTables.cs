@@ -1,10 +1,10 @@
 using KvStore.Cli.Commands;
 using KvStore.Core.Buckets;
 using KvStore.Core.Placement;
-using KvStore.Tables.Catalogue;
-using KvStore.Tables.Definitions;
+using KvStore.DynamoDb.Tables.Catalogue;
+using KvStore.DynamoDb.Tables.Definitions;
 
-namespace KvStore.Cli.Restoring;
+namespace KvStore.Cli.Backups.Restore;
 
 /// <summary>
 /// Finds the tables that a repeated full restore must write, by the rules of <see cref="EarlierRestore"/>. A table that was

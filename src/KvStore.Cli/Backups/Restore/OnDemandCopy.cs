@@ -1,7 +1,7 @@
-using KvStore.Data.Backups;
+using KvStore.Backups.Full;
 using KvStore.Storage.Vfs;
 
-namespace KvStore.Cli.Restoring;
+namespace KvStore.Cli.Backups.Restore;
 
 /// <summary>
 /// Presents a copy in object storage as a read-only directory. A file is downloaded to a scratch directory when it is first read,

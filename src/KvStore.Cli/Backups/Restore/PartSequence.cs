@@ -1,6 +1,6 @@
 using KvStore.Core.Calls;
 
-namespace KvStore.Cli.Restoring;
+namespace KvStore.Cli.Backups.Restore;
 
 /// <summary>Writes the parts of one collection in order, until one is left out. Not thread-safe.</summary>
 /// <param name="write">Writes a batch that consists of one part.</param>

@@ -1,14 +1,13 @@
-using KvStore.Cli.Backups;
+using KvStore.Backups.Full;
+using KvStore.Backups.Restore;
 using KvStore.Cli.Commands;
 using KvStore.Cli.Output;
 using KvStore.Core.Identity;
-using KvStore.Data.Archives;
-using KvStore.Data.Backups;
 using KvStore.Storage;
 using KvStore.Storage.Vfs;
 using KvStore.Wire;
 
-namespace KvStore.Cli.Restoring;
+namespace KvStore.Cli.Backups.Restore;
 
 /// <summary>The steps that kv up --restore and kv restore --write-plan share: survey, check, show, confirm and save.</summary>
 internal static class PhysicalPlanning

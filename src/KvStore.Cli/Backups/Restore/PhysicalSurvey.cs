@@ -1,13 +1,14 @@
 using System.Security.Cryptography;
+using KvStore.Backups.Continuous;
+using KvStore.Backups.Full;
+using KvStore.Backups.Restore;
 using KvStore.Core.Identity;
 using KvStore.Core.Placement;
-using KvStore.Data.Archives;
-using KvStore.Data.Backups;
 using KvStore.Storage;
 using KvStore.Upgrade.Rings;
 using KvStore.Wire;
 
-namespace KvStore.Cli.Restoring;
+namespace KvStore.Cli.Backups.Restore;
 
 /// <summary>
 /// What a physical restore of one cut starts from. It reads the logs, but of the bases only the ring. Immutable.

@@ -1,4 +1,4 @@
-namespace KvStore.Cli.Restoring;
+namespace KvStore.Cli.Backups.Restore;
 
 /// <summary>Reads a sequence one chunk ahead on another thread, so that a backup's copies are decompressed in parallel.</summary>
 internal static class ReadAhead

@@ -1,8 +1,8 @@
+using KvStore.Backups.Continuous;
+using KvStore.Backups.Full;
 using KvStore.Cli.Commands;
-using KvStore.Data.Archives;
-using KvStore.Data.Backups;
 
-namespace KvStore.Cli.Restoring;
+namespace KvStore.Cli.Backups.Restore;
 
 /// <summary>Finds the cut for --backup or --at, or the latest one, and prints how it has read a time.</summary>
 internal static class RequestedCut

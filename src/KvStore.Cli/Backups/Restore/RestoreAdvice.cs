@@ -1,6 +1,6 @@
 using System.Text.RegularExpressions;
 
-namespace KvStore.Cli.Restoring;
+namespace KvStore.Cli.Backups.Restore;
 
 /// <summary>What kv restore advises before a slow restore, and after a failed one. Pure.</summary>
 internal static partial class RestoreAdvice

@@ -1,16 +1,16 @@
 using System.CommandLine;
 using System.Text;
-using KvStore.Cli.Backups;
+using KvStore.Backups.Full;
 using KvStore.Cli.Capacity;
+using KvStore.Cli.Commands;
+using KvStore.Cli.Keys;
 using KvStore.Cli.Nodes;
 using KvStore.Cli.Output;
-using KvStore.Cli.Restoring;
 using KvStore.Core.Buckets;
 using KvStore.Core.Identity;
-using KvStore.Data.Backups;
 using KvStore.Storage;
 
-namespace KvStore.Cli.Commands;
+namespace KvStore.Cli.Backups.Restore;
 
 /// <summary>kv restore: restores a full backup into an empty cluster, or selected buckets and keys into any cluster.</summary>
 internal sealed class RestoreCommand

@@ -1,10 +1,10 @@
 using System.Text.Json;
+using KvStore.Backups.Full;
 using KvStore.Core.Buckets;
 using KvStore.Core.Calls;
 using KvStore.Core.Identity;
-using KvStore.Data.Backups;
 
-namespace KvStore.Cli.Restoring;
+namespace KvStore.Cli.Backups.Restore;
 
 /// <summary>The progress of a full restore, stored as JSON in the cluster's <see cref="RestoreBucket"/>.</summary>
 /// <param name="Cluster">The id of the cluster that was backed up.</param>

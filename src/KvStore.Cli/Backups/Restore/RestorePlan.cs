@@ -1,10 +1,10 @@
+using KvStore.Backups.Full;
 using KvStore.Core.Buckets;
 using KvStore.Core.Identity;
 using KvStore.Core.Placement;
 using KvStore.Core.Restoring;
-using KvStore.Data.Backups;
 
-namespace KvStore.Cli.Restoring;
+namespace KvStore.Cli.Backups.Restore;
 
 /// <summary>The actions that a restore will take, given the current state of the target cluster.</summary>
 /// <param name="Buckets">The buckets of the backup to restore.</param>

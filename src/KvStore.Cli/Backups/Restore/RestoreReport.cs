@@ -1,9 +1,9 @@
+using KvStore.Backups.Full;
 using KvStore.Cli.Output;
 using KvStore.Core.Buckets;
 using KvStore.Core.Identity;
-using KvStore.Data.Backups;
 
-namespace KvStore.Cli.Restoring;
+namespace KvStore.Cli.Backups.Restore;
 
 /// <summary>
 /// Prints the plan and the result of kv restore. With --json, the plan goes to stderr and one object to stdout.

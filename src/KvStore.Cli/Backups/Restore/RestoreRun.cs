@@ -1,15 +1,15 @@
 using System.Diagnostics;
+using KvStore.Backups.Full;
 using KvStore.Cli.Commands;
-using KvStore.Cli.Exports;
 using KvStore.Cli.Nodes;
 using KvStore.Cli.Output;
+using KvStore.Cli.Transfer;
 using KvStore.Core.Buckets;
 using KvStore.Core.Identity;
 using KvStore.Core.Journals;
 using KvStore.Core.Placement;
-using KvStore.Data.Backups;
 
-namespace KvStore.Cli.Restoring;
+namespace KvStore.Cli.Backups.Restore;
 
 /// <summary>The command-line options of a restore.</summary>
 internal sealed record RestoreRequest(

@@ -1,10 +1,9 @@
-using KvStore.Commands;
 using KvStore.Core.Buckets;
 using KvStore.Core.Identity;
 using KvStore.Core.Placement;
-using KvStore.Tables.Validation;
+using KvStore.DynamoDb.Tables.Validation;
 
-namespace KvStore.Cli.Restoring;
+namespace KvStore.Cli.Backups.Restore;
 
 /// <summary>The data to restore from a backup. With neither keys nor patterns, all keys are selected.</summary>
 /// <param name="Buckets">The selected buckets. Empty for the whole backup.</param>

@@ -1,12 +1,12 @@
+using KvStore.Backups.Full;
 using KvStore.Core.Buckets;
 using KvStore.Core.Calls;
 using KvStore.Core.Identity;
 using KvStore.Core.Journals;
 using KvStore.Core.Rows;
 using KvStore.Core.SortedRows;
-using KvStore.Data.Backups;
 
-namespace KvStore.Cli.Restoring;
+namespace KvStore.Cli.Backups.Restore;
 
 /// <summary>
 /// The event journal of one bucket in a backup. It is restored as a whole, before the bucket's keys.

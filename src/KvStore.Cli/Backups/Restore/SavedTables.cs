@@ -1,11 +1,11 @@
 using KvStore.Cli.Capacity;
 using KvStore.Core.Buckets;
-using KvStore.Tables.Definitions;
-using KvStore.Tables.Restoring;
-using KvStore.Tables.Transactions;
-using KvStore.Tables.Values;
+using KvStore.DynamoDb.Tables.Definitions;
+using KvStore.DynamoDb.Tables.Restoring;
+using KvStore.DynamoDb.Tables.Transactions;
+using KvStore.DynamoDb.Tables.Values;
 
-namespace KvStore.Cli.Restoring;
+namespace KvStore.Cli.Backups.Restore;
 
 /// <summary>
 /// The selected DynamoDB tables of a backup. A table's name stands for it where a selection names keys. They are restored before

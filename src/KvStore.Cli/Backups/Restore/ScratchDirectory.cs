@@ -1,8 +1,8 @@
-using KvStore.Cli.Backups;
+using KvStore.Cli.Output;
 using KvStore.Storage;
 using KvStore.Storage.Vfs;
 
-namespace KvStore.Cli.Restoring;
+namespace KvStore.Cli.Backups.Restore;
 
 /// <summary>
 /// A private directory that is deleted when a restore ends. It is locked meanwhile, so the next restore can tell and delete that

@@ -1,10 +1,9 @@
-using KvStore.Cli.Backups;
+using KvStore.Backups.Full;
 using KvStore.Cli.Output;
-using KvStore.Data.Backups;
 using KvStore.Storage;
 using KvStore.Storage.Vfs;
 
-namespace KvStore.Cli.Restoring;
+namespace KvStore.Cli.Backups.Restore;
 
 /// <summary>Runs a <see cref="CutReplay"/> for a command, in temporary files or in memory, and shows its progress.</summary>
 internal static class ScratchReplay

@@ -4,9 +4,9 @@ using KvStore.Core.Buckets;
 using KvStore.Core.Identity;
 using KvStore.Core.Journals;
 using KvStore.Core.Placement;
-using KvStore.Tables;
+using KvStore.DynamoDb.Tables;
 
-namespace KvStore.Cli.Restoring;
+namespace KvStore.Cli.Backups.Restore;
 
 /// <summary>Finds what the cluster would refuse in the course of a restore, before anything is changed.</summary>
 internal sealed class TargetChecks(TargetCluster target, TargetState state, RestoreRequest request, VerbContext context)

@@ -9,10 +9,10 @@ using KvStore.Core.Journals;
 using KvStore.Core.Placement;
 using KvStore.Core.RollingUpgrade;
 using KvStore.Core.SortedRows;
-using KvStore.Tables.Restoring;
+using KvStore.DynamoDb.Tables.Restoring;
 using KvStore.Wire;
 
-namespace KvStore.Cli.Restoring;
+namespace KvStore.Cli.Backups.Restore;
 
 /// <summary>
 /// The cluster into which a backup is restored. Idempotent requests are retried until a timeout, on the next node if there is

@@ -2,10 +2,10 @@ using KvStore.Core.Buckets;
 using KvStore.Core.Calls;
 using KvStore.Core.Identity;
 using KvStore.Core.Journals;
-using KvStore.Tables.Catalogue;
-using KvStore.Tables.Definitions;
+using KvStore.DynamoDb.Tables.Catalogue;
+using KvStore.DynamoDb.Tables.Definitions;
 
-namespace KvStore.Cli.Restoring;
+namespace KvStore.Cli.Backups.Restore;
 
 /// <summary>
 /// Finds and describes the collections, tables and journals that were being imported or restored at the time of a backup.

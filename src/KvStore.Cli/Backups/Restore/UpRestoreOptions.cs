@@ -1,12 +1,11 @@
 using System.CommandLine;
-using KvStore.Cli.Backups;
+using KvStore.Backups.Full;
+using KvStore.Backups.Restore;
+using KvStore.Cli.Commands;
 using KvStore.Cli.LocalCluster;
-using KvStore.Cli.Restoring;
-using KvStore.Data.Archives;
-using KvStore.Data.Backups;
 using KvStore.Storage;
 
-namespace KvStore.Cli.Commands;
+namespace KvStore.Cli.Backups.Restore;
 
 /// <summary>kv up --restore: lays out a local cluster like the one in a backup, and writes the plan for its nodes.</summary>
 internal sealed class UpRestoreOptions

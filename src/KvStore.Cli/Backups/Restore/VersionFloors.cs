@@ -4,7 +4,7 @@ using KvStore.Core.Identity;
 using KvStore.Core.Placement;
 using KvStore.Core.Strong;
 
-namespace KvStore.Cli.Restoring;
+namespace KvStore.Cli.Backups.Restore;
 
 /// <summary>
 /// Makes the future versions of a restored strong bucket higher than all that the original issued after the backup. The floor is

@@ -1,12 +1,11 @@
 using System.CommandLine;
 using System.Text.RegularExpressions;
+using KvStore.Backups.Restore;
 using KvStore.Cli.Output;
-using KvStore.Cli.Restoring;
 using KvStore.Core.Placement;
-using KvStore.Data.Archives;
 using KvStore.Wire;
 
-namespace KvStore.Cli.Commands;
+namespace KvStore.Cli.Backups.Restore;
 
 /// <summary>kv restore --write-plan: plans a physical restore for standalone or embedded nodes. It contacts no node.</summary>
 internal sealed partial class WritePlanOptions

@@ -1,14 +1,14 @@
 using System.Diagnostics;
+using KvStore.Backups.Full;
 using KvStore.Cli.Backups;
-using KvStore.Cli.BulkImports;
+using KvStore.Cli.Backups.Restore;
 using KvStore.Cli.Capacity;
-using KvStore.Cli.Exports;
+using KvStore.Cli.Commands;
 using KvStore.Cli.Output;
-using KvStore.Cli.Restoring;
+using KvStore.Cli.Transfer.Keys;
 using KvStore.Core.Calls;
-using KvStore.Data.Backups;
 
-namespace KvStore.Cli.Commands;
+namespace KvStore.Cli.Transfer.Bulk;
 
 /// <summary>kv import --into-backup: checks a file, and adds a backup with its keys to a folder. It contacts no node.</summary>
 internal sealed class BulkImportVerb(string destination, ImportOptions options, CancellationToken cancelled)

@@ -1,9 +1,9 @@
 using System.Buffers.Binary;
 using System.Text;
-using KvStore.Cli.Exports;
+using KvStore.Cli.Transfer.Keys;
 using KvStore.Core.Identity;
 
-namespace KvStore.Cli.BulkImports;
+namespace KvStore.Cli.Transfer.Bulk;
 
 /// <summary>What the file has for a key, and the form of <see cref="CollectedKey.Content"/>.</summary>
 internal enum CollectedKind : byte

@@ -1,9 +1,9 @@
-using KvStore.Cli.Exports;
+using KvStore.Cli.Transfer.Keys;
 using KvStore.Core.Identity;
 using KvStore.Core.Objects;
 using KvStore.Core.Placement;
 
-namespace KvStore.Cli.BulkImports;
+namespace KvStore.Cli.Transfer.Bulk;
 
 /// <summary>
 /// Keeps every occurrence of a key in temporary files, while the file is checked. One thread adds all entries. After that, each

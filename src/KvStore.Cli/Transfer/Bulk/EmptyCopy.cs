@@ -1,16 +1,15 @@
-using KvStore.Cli.Exports;
-using KvStore.Cli.Restoring;
+using KvStore.Backups.Full;
+using KvStore.Backups.Restore;
+using KvStore.Cli.Backups.Restore;
 using KvStore.Core.Causality;
 using KvStore.Core.Identity;
 using KvStore.Core.Placement;
 using KvStore.Core.Replication;
 using KvStore.Data;
-using KvStore.Data.Archives;
-using KvStore.Data.Backups;
 using KvStore.Storage;
 using KvStore.Storage.Vfs;
 
-namespace KvStore.Cli.BulkImports;
+namespace KvStore.Cli.Transfer.Bulk;
 
 /// <summary>
 /// One node's disk at the cut of a backup, in memory. Immutable after <see cref="Read"/>.

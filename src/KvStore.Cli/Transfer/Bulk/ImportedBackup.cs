@@ -1,14 +1,13 @@
 using System.Collections.Concurrent;
-using KvStore.Cli.Exports;
+using KvStore.Backups.Full;
 using KvStore.Core.Causality;
 using KvStore.Core.Identity;
 using KvStore.Data;
-using KvStore.Data.Backups;
 using KvStore.Storage;
 using KvStore.Storage.Format;
 using KvStore.Storage.Ingestion;
 
-namespace KvStore.Cli.BulkImports;
+namespace KvStore.Cli.Transfer.Bulk;
 
 /// <summary>
 /// Writes the tables of a bulk import into a folder of backups, and makes a copy for each node of them. Partitions may be added

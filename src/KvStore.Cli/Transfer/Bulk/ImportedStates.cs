@@ -1,4 +1,4 @@
-using KvStore.Cli.Exports;
+using KvStore.Cli.Transfer.Keys;
 using KvStore.Core.Buckets;
 using KvStore.Core.Causality;
 using KvStore.Core.Cells;
@@ -6,7 +6,7 @@ using KvStore.Core.Identity;
 using KvStore.Core.Objects;
 using KvStore.Core.Replication;
 
-namespace KvStore.Cli.BulkImports;
+namespace KvStore.Cli.Transfer.Bulk;
 
 /// <summary>
 /// Turns the entries of a file into the states that a replica would store if it had written them. Not thread-safe.

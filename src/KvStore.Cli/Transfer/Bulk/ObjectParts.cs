@@ -1,10 +1,10 @@
 using System.Runtime.InteropServices;
-using KvStore.Cli.Exports;
+using KvStore.Cli.Transfer.Keys;
 using KvStore.Core.Identity;
 using KvStore.Data;
 using Microsoft.Win32.SafeHandles;
 
-namespace KvStore.Cli.BulkImports;
+namespace KvStore.Cli.Transfer.Bulk;
 
 /// <summary>
 /// Keeps the entries of objects that have several in a temporary file, so that they need not be sorted. One thread adds all

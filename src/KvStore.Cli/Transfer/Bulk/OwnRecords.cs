@@ -1,10 +1,9 @@
-using KvStore.Cli.Exports;
 using KvStore.Core;
 using KvStore.Core.Causality;
 using KvStore.Core.Identity;
 using KvStore.Data;
 
-namespace KvStore.Cli.BulkImports;
+namespace KvStore.Cli.Transfer.Bulk;
 
 /// <summary>
 /// Keeps the records of partitions that go into each primary's own tables in a temporary file: the summaries, and the states of

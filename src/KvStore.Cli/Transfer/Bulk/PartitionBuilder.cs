@@ -1,4 +1,3 @@
-using KvStore.Cli.Exports;
 using KvStore.Core.Buckets;
 using KvStore.Core.Causality;
 using KvStore.Core.Identity;
@@ -6,7 +5,7 @@ using KvStore.Core.Objects;
 using KvStore.Core.Placement;
 using KvStore.Data;
 
-namespace KvStore.Cli.BulkImports;
+namespace KvStore.Cli.Transfer.Bulk;
 
 /// <summary>
 /// Turns collected keys into the records that a replica would store, one partition at a time. Each thread has its own.

@@ -1,5 +1,4 @@
 using System.Runtime.InteropServices;
-using KvStore.Cli.Exports;
 using KvStore.Core;
 using KvStore.Core.AntiEntropy;
 using KvStore.Core.Buckets;
@@ -10,7 +9,7 @@ using KvStore.Core.Placement;
 using KvStore.Core.Replication;
 using KvStore.Data;
 
-namespace KvStore.Cli.BulkImports;
+namespace KvStore.Cli.Transfer.Bulk;
 
 /// <summary>Computes what a replica would otherwise have to scan the imported keys of a partition for. Not thread-safe.</summary>
 /// <param name="partition">The partition.</param>

@@ -1,7 +1,7 @@
-using KvStore.Cli.Backups;
-using KvStore.Cli.Exports;
+using KvStore.Cli.Output;
+using KvStore.Cli.Transfer.Keys;
 
-namespace KvStore.Cli.BulkImports;
+namespace KvStore.Cli.Transfer.Bulk;
 
 /// <summary>Keeps the temporary files of a bulk import from filling their disk. Not thread-safe.</summary>
 internal sealed class TemporarySpace

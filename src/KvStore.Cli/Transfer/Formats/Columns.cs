@@ -1,4 +1,4 @@
-namespace KvStore.Cli.Rows;
+namespace KvStore.Cli.Transfer.Formats;
 
 /// <summary>The columns of a row, in output order.</summary>
 internal enum Column

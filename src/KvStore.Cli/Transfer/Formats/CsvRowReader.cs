@@ -1,4 +1,4 @@
-namespace KvStore.Cli.Rows;
+namespace KvStore.Cli.Transfer.Formats;
 
 /// <summary>The rows below the header of a CSV file.</summary>
 internal sealed class CsvRowReader : RowReader

@@ -1,12 +1,12 @@
 using System.Globalization;
-using KvStore.Commands.Dumps;
-using KvStore.Commands.Streams;
 using KvStore.Core.Buckets;
 using KvStore.Core.Cells;
 using KvStore.Core.Identity;
 using KvStore.Core.Objects;
+using KvStore.Redis.Commands.Dumps;
+using KvStore.Redis.Commands.Streams;
 
-namespace KvStore.Cli.Rows;
+namespace KvStore.Cli.Transfer.Formats;
 
 /// <summary>One row of an export file: one value of a key, or some members of its object.</summary>
 /// <param name="Bucket">The bucket, or null if the file names none.</param>

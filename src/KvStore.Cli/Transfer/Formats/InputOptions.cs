@@ -1,6 +1,6 @@
 using System.Text.Json.Serialization;
 
-namespace KvStore.Cli.Rows;
+namespace KvStore.Cli.Transfer.Formats;
 
 /// <summary>The user's description of an input file. Null properties are detected from the file.</summary>
 internal sealed record InputOptions

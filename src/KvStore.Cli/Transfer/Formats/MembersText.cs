@@ -2,10 +2,10 @@ using System.Buffers;
 using System.Globalization;
 using System.Text;
 using System.Text.Json;
-using KvStore.Commands.Arrays;
 using KvStore.Core.Objects;
+using KvStore.Redis.Commands.Arrays;
 
-namespace KvStore.Cli.Rows;
+namespace KvStore.Cli.Transfer.Formats;
 
 /// <summary>
 /// Converts a row's members to and from JSON: an array for a list or set, an object for a hash or sorted set. Fields with

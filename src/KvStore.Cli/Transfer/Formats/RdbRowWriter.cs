@@ -1,12 +1,11 @@
 using System.Buffers;
-using KvStore.Cli.Exports;
-using KvStore.Commands.Dumps;
-using KvStore.Commands.Scripts;
 using KvStore.Core.Identity;
 using KvStore.Core.Objects;
 using KvStore.Data;
+using KvStore.Redis.Commands.Dumps;
+using KvStore.Redis.Commands.Scripts;
 
-namespace KvStore.Cli.Rows;
+namespace KvStore.Cli.Transfer.Formats;
 
 /// <summary>
 /// Serializes rows as an RDB file. A key is written when its last row is known. Of its siblings, the latest is written, which

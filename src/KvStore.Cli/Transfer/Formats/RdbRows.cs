@@ -1,8 +1,8 @@
-using KvStore.Commands.Dumps;
 using KvStore.Core.Identity;
 using KvStore.Core.Objects;
+using KvStore.Redis.Commands.Dumps;
 
-namespace KvStore.Cli.Rows;
+namespace KvStore.Cli.Transfer.Formats;
 
 /// <summary>
 /// Reads the keys of an RDB file as rows. As in an export, an object is split into numbered rows, so it is never entirely in

@@ -1,7 +1,7 @@
-using KvStore.Commands.Dumps;
 using KvStore.Core.Identity;
+using KvStore.Redis.Commands.Dumps;
 
-namespace KvStore.Cli.Rows;
+namespace KvStore.Cli.Transfer.Formats;
 
 /// <summary>Collects the errors found in an input file, and notes on how it was interpreted.</summary>
 /// <param name="skip">Receives each rejected key, which then is not an error. If null, a rejected key fails the file.</param>

@@ -1,10 +1,10 @@
 using System.Text;
 using System.Text.Json;
-using KvStore.Commands.Dumps;
-using KvStore.Commands.Streams;
 using KvStore.Core.Objects;
+using KvStore.Redis.Commands.Dumps;
+using KvStore.Redis.Commands.Streams;
 
-namespace KvStore.Cli.Rows;
+namespace KvStore.Cli.Transfer.Formats;
 
 /// <summary>Converts the items of a stream to and from JSON objects, which differ in the fields that they have.</summary>
 internal static class StreamText

@@ -1,4 +1,4 @@
-namespace KvStore.Cli.SqlJournals;
+namespace KvStore.Cli.Transfer.Journals;
 
 /// <summary>Groups consecutive items up to a cost.</summary>
 internal static class Batching

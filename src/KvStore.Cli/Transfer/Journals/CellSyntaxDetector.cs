@@ -1,7 +1,6 @@
-using KvStore.Cli.Exports;
-using KvStore.Cli.Rows;
+using KvStore.Cli.Transfer.Formats;
 
-namespace KvStore.Cli.SqlJournals;
+namespace KvStore.Cli.Transfer.Journals;
 
 /// <summary>
 /// Finds the <see cref="CellSyntax"/> of tab-separated files, which tools write in all three ways. It judges all files of a

@@ -1,4 +1,3 @@
-using KvStore.Cli.Exports;
 using KvStore.Client;
 using KvStore.Client.Journals;
 using KvStore.Core.Buckets;
@@ -8,7 +7,7 @@ using KvStore.Core.Placement;
 using KvStore.Core.Rows;
 using KvStore.Core.SortedRows;
 
-namespace KvStore.Cli.SqlJournals;
+namespace KvStore.Cli.Transfer.Journals;
 
 /// <summary>
 /// The journal that an import or an export works on. Requests are repeated while a node restarts, and fail if the bucket is

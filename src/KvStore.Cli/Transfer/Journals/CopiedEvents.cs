@@ -1,7 +1,6 @@
-using KvStore.Cli.Exports;
 using KvStore.Core.Journals;
 
-namespace KvStore.Cli.SqlJournals;
+namespace KvStore.Cli.Transfer.Journals;
 
 /// <summary>
 /// Checks that an unfinished import has come from the same source. Another database can have the same ids with higher sequence

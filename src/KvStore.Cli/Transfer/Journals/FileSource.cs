@@ -1,11 +1,10 @@
 using KvStore.Cli.Capacity;
-using KvStore.Cli.Exports;
-using KvStore.Cli.Rows;
+using KvStore.Cli.Transfer.Formats;
 using KvStore.Core.Identity;
 using KvStore.Core.Journals;
 using KvStore.Core.Rows;
 
-namespace KvStore.Cli.SqlJournals;
+namespace KvStore.Cli.Transfer.Journals;
 
 /// <summary>Reads a journal from a folder with a file for each table, whose rows may be in any order.</summary>
 internal sealed class FileSource : ISqlSource

@@ -1,9 +1,8 @@
 using System.Globalization;
 using System.Text;
-using KvStore.Cli.Exports;
 using KvStore.Storage.Vfs;
 
-namespace KvStore.Cli.SqlJournals;
+namespace KvStore.Cli.Transfer.Journals;
 
 /// <summary>Writes a CSV file for each table. The files get their names at the commit, the journal's last.</summary>
 /// <param name="folder">Where they go.</param>

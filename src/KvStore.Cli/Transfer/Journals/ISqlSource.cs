@@ -2,7 +2,7 @@ using KvStore.Cli.Capacity;
 using KvStore.Core.Identity;
 using KvStore.Core.Journals;
 
-namespace KvStore.Cli.SqlJournals;
+namespace KvStore.Cli.Transfer.Journals;
 
 /// <summary>The rows of an SQL journal at one moment. Not thread-safe.</summary>
 internal interface ISqlSource : IDisposable

@@ -1,9 +1,8 @@
-using KvStore.Cli.Exports;
 using KvStore.Core.Identity;
 using KvStore.Core.Journals;
 using KvStore.Core.SortedRows;
 
-namespace KvStore.Cli.SqlJournals;
+namespace KvStore.Cli.Transfer.Journals;
 
 /// <summary>Sends the changes of one run of an import. Each may be repeated. Thread-safe.</summary>
 internal sealed class ImportRequests(ClusterJournal journal, long run)

@@ -1,11 +1,11 @@
 using System.CommandLine;
 using System.Globalization;
-using KvStore.Cli.Exports;
+using KvStore.Cli.Commands;
 using KvStore.Cli.Nodes;
 using KvStore.Cli.Output;
-using KvStore.Cli.SqlJournals;
+using KvStore.Cli.Transfer.Keys;
 
-namespace KvStore.Cli.Commands;
+namespace KvStore.Cli.Transfer.Journals;
 
 /// <summary>kv journal export: copies a journal into the tables of Akka.Persistence.Sql.</summary>
 internal sealed class JournalExportCommand

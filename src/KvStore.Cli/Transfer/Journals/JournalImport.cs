@@ -1,8 +1,7 @@
-using KvStore.Cli.Exports;
 using KvStore.Core.Journals;
 using KvStore.Core.SortedRows;
 
-namespace KvStore.Cli.SqlJournals;
+namespace KvStore.Cli.Transfer.Journals;
 
 /// <summary>
 /// One run of kv journal import, which makes the journal equal to the source.

@@ -1,14 +1,14 @@
 using System.CommandLine;
 using System.Diagnostics;
 using KvStore.Cli.Capacity;
-using KvStore.Cli.Exports;
+using KvStore.Cli.Commands;
 using KvStore.Cli.Nodes;
 using KvStore.Cli.Output;
-using KvStore.Cli.Rows;
-using KvStore.Cli.SqlJournals;
+using KvStore.Cli.Transfer.Formats;
+using KvStore.Cli.Transfer.Keys;
 using KvStore.Core.Journals;
 
-namespace KvStore.Cli.Commands;
+namespace KvStore.Cli.Transfer.Journals;
 
 /// <summary>kv journal import: copies the tables of Akka.Persistence.Sql into a new journal.</summary>
 internal sealed class JournalImportCommand

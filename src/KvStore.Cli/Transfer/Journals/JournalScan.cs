@@ -1,9 +1,8 @@
-using KvStore.Cli.Exports;
 using KvStore.Core.Identity;
 using KvStore.Core.Journals;
 using KvStore.Core.Rows;
 
-namespace KvStore.Cli.SqlJournals;
+namespace KvStore.Cli.Transfer.Journals;
 
 /// <summary>
 /// Reads all events of a journal for an export. Imported events come first, by their orderings. The others follow the index of

@@ -1,7 +1,6 @@
-using KvStore.Cli.Exports;
 using Npgsql;
 
-namespace KvStore.Cli.SqlJournals;
+namespace KvStore.Cli.Transfer.Journals;
 
 /// <summary>One transaction on a journal's tables in PostgreSQL. Disposal rolls it back. Not thread-safe.</summary>
 internal sealed class PostgresDatabase : IDisposable

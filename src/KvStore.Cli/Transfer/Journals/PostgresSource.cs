@@ -3,7 +3,7 @@ using KvStore.Core.Identity;
 using KvStore.Core.Journals;
 using Npgsql;
 
-namespace KvStore.Cli.SqlJournals;
+namespace KvStore.Cli.Transfer.Journals;
 
 /// <summary>Reads a journal from one snapshot of a PostgreSQL database, which it owns. It blocks no writer.</summary>
 internal sealed class PostgresSource(PostgresDatabase database) : ISqlSource

@@ -1,8 +1,7 @@
-using KvStore.Cli.Exports;
 using Npgsql;
 using NpgsqlTypes;
 
-namespace KvStore.Cli.SqlJournals;
+namespace KvStore.Cli.Transfer.Journals;
 
 /// <summary>Fills the tables that Akka.Persistence.Sql has created, in one transaction of a database that it owns.</summary>
 internal sealed class PostgresTarget(PostgresDatabase database, bool replaces) : ISqlTarget

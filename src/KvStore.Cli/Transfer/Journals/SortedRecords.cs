@@ -1,10 +1,9 @@
 using System.Runtime.InteropServices;
-using KvStore.Cli.Exports;
 using KvStore.Core.Binary;
 using KvStore.Core.Identity;
 using KvStore.Core.Journals;
 
-namespace KvStore.Cli.SqlJournals;
+namespace KvStore.Cli.Transfer.Journals;
 
 /// <summary>Sorts names, each with a plain value and bytes, in temporary files. Not thread-safe.</summary>
 /// <param name="runBytes">The memory for sorting, which must exceed the size of any record.</param>

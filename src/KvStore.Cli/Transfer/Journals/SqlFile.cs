@@ -1,9 +1,8 @@
 using System.Text;
 using System.Text.RegularExpressions;
-using KvStore.Cli.Exports;
-using KvStore.Cli.Rows;
+using KvStore.Cli.Transfer.Formats;
 
-namespace KvStore.Cli.SqlJournals;
+namespace KvStore.Cli.Transfer.Journals;
 
 /// <summary>A table that a database's tool has saved as delimited text with a header.</summary>
 internal sealed partial class SqlFile

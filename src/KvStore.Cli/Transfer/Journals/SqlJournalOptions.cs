@@ -1,13 +1,12 @@
 using System.CommandLine;
 using System.Net.Sockets;
-using KvStore.Cli.Exports;
+using KvStore.Cli.Journals;
 using KvStore.Cli.Nodes;
 using KvStore.Cli.Output;
-using KvStore.Cli.SqlJournals;
 using KvStore.Client;
 using Npgsql;
 
-namespace KvStore.Cli.Commands;
+namespace KvStore.Cli.Transfer.Journals;
 
 /// <summary>The options that kv journal import and kv journal export share.</summary>
 internal sealed class SqlJournalOptions

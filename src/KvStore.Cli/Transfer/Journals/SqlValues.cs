@@ -1,10 +1,9 @@
 using System.Text;
-using KvStore.Cli.Exports;
-using KvStore.Cli.Rows;
+using KvStore.Cli.Transfer.Formats;
 using KvStore.Core.Identity;
 using KvStore.Core.Journals;
 
-namespace KvStore.Cli.SqlJournals;
+namespace KvStore.Cli.Transfer.Journals;
 
 /// <summary>Converts the values of SQL rows, and refuses those that exceed the journal's limits.</summary>
 internal static class SqlValues

@@ -1,10 +1,6 @@
-using KvStore.Cli.Rows;
+using KvStore.Cli.Transfer.Formats;
 using KvStore.Client;
 using KvStore.Client.Requests;
-using KvStore.Commands;
-using KvStore.Commands.Calls;
-using KvStore.Commands.Dumps;
-using KvStore.Commands.Scripts;
 using KvStore.Core.Buckets;
 using KvStore.Core.Calls;
 using KvStore.Core.Causality;
@@ -13,9 +9,13 @@ using KvStore.Core.Journals;
 using KvStore.Core.Objects;
 using KvStore.Core.Placement;
 using KvStore.Data;
+using KvStore.Redis.Commands;
+using KvStore.Redis.Commands.Calls;
+using KvStore.Redis.Commands.Dumps;
+using KvStore.Redis.Commands.Scripts;
 using KvStore.Wire;
 
-namespace KvStore.Cli.Exports;
+namespace KvStore.Cli.Transfer.Keys;
 
 /// <summary>Reads keys with all their values and expiry times. Thread-safe.</summary>
 internal sealed class ClusterReader(KvClient client, RetryPolicy retries, CancellationToken cancelled)

@@ -1,8 +1,5 @@
 using KvStore.Client;
 using KvStore.Client.Requests;
-using KvStore.Commands;
-using KvStore.Commands.Strings;
-using KvStore.Commands.Transactions;
 using KvStore.Core.Buckets;
 using KvStore.Core.Calls;
 using KvStore.Core.Identity;
@@ -10,8 +7,11 @@ using KvStore.Core.Objects;
 using KvStore.Core.Replication;
 using KvStore.Core.Strong;
 using KvStore.Core.StrongCalls;
+using KvStore.Redis.Commands;
+using KvStore.Redis.Commands.Strings;
+using KvStore.Redis.Commands.Transactions;
 
-namespace KvStore.Cli.Exports;
+namespace KvStore.Cli.Transfer.Keys;
 
 /// <summary>
 /// Writes imported rows to the cluster. A write's request id consists of the import's session and the row's line, also after a

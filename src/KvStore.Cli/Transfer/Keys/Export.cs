@@ -1,10 +1,10 @@
 using KvStore.Cli.Output;
-using KvStore.Cli.Rows;
+using KvStore.Cli.Transfer.Formats;
 using KvStore.Core.Buckets;
 using KvStore.Core.Identity;
 using KvStore.Core.Placement;
 
-namespace KvStore.Cli.Exports;
+namespace KvStore.Cli.Transfer.Keys;
 
 /// <summary>
 /// Writes the contents of each key (docs/internals/export-and-import.md#export). It takes them from pages of states where it can.

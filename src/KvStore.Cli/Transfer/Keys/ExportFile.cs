@@ -1,8 +1,8 @@
 using System.Buffers;
-using KvStore.Cli.Rows;
+using KvStore.Cli.Transfer.Formats;
 using KvStore.Storage.Vfs;
 
-namespace KvStore.Cli.Exports;
+namespace KvStore.Cli.Transfer.Keys;
 
 /// <summary>
 /// Writes an export to a file. Rows accumulate in the directory FILE.unfinished. Invariants: (1) the file gets its final name

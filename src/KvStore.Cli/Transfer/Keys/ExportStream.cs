@@ -1,8 +1,8 @@
 using System.Buffers;
 using KvStore.Cli.Output;
-using KvStore.Cli.Rows;
+using KvStore.Cli.Transfer.Formats;
 
-namespace KvStore.Cli.Exports;
+namespace KvStore.Cli.Transfer.Keys;
 
 /// <summary>
 /// Writes an export to stdout. One row is held back so that the last row can be marked. The header is not flushed before the

@@ -1,11 +1,11 @@
-using KvStore.Cli.Exports;
+using KvStore.Cli.Commands;
 using KvStore.Cli.Nodes;
-using KvStore.Cli.Rows;
+using KvStore.Cli.Transfer.Formats;
 using KvStore.Core.Accounts;
 using KvStore.Core.Buckets;
 using KvStore.Core.Placement;
 
-namespace KvStore.Cli.Commands;
+namespace KvStore.Cli.Transfer.Keys;
 
 /// <summary>The function libraries in kv export. Only an RDB file can hold them.</summary>
 internal static class ExportedLibraries

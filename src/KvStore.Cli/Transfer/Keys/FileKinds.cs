@@ -2,7 +2,7 @@ using System.Diagnostics;
 using System.Runtime.InteropServices;
 using KvStore.Transport.Processes;
 
-namespace KvStore.Cli.Exports;
+namespace KvStore.Cli.Transfer.Keys;
 
 /// <summary>
 /// Checks the type and owner of a path without following links. .NET does not report the owner or distinguish devices and pipes

@@ -1,6 +1,6 @@
-using KvStore.Cli.Rows;
+using KvStore.Cli.Transfer.Formats;
 
-namespace KvStore.Cli.Exports;
+namespace KvStore.Cli.Transfer.Keys;
 
 /// <summary>The destination of an export's rows.</summary>
 internal interface IExportOutput : IDisposable

@@ -1,13 +1,13 @@
+using KvStore.Cli.Backups.Restore;
 using KvStore.Cli.Output;
-using KvStore.Cli.Restoring;
-using KvStore.Cli.Rows;
+using KvStore.Cli.Transfer.Formats;
 using KvStore.Core.Buckets;
 using KvStore.Core.Calls;
 using KvStore.Core.Identity;
 using KvStore.Core.Objects;
 using KvStore.Core.Placement;
 
-namespace KvStore.Cli.Exports;
+namespace KvStore.Cli.Transfer.Keys;
 
 /// <summary>
 /// Writes the keys of a validated file. Invariants: (1) the session is on disk before the first write; (2) the saved progress

@@ -1,9 +1,9 @@
-using KvStore.Cli.Rows;
+using KvStore.Cli.Transfer.Formats;
 using KvStore.Core.Binary;
 using KvStore.Core.Identity;
 using KvStore.Core.Objects;
 
-namespace KvStore.Cli.Exports;
+namespace KvStore.Cli.Transfer.Keys;
 
 /// <summary>Encodes the key and rows of an <see cref="ImportEntry"/> for a temporary file.</summary>
 internal static class ImportEntryCodec

@@ -1,6 +1,6 @@
 using KvStore.Data;
 
-namespace KvStore.Cli.Exports;
+namespace KvStore.Cli.Transfer.Keys;
 
 /// <summary>Opens the input of an import. The input is read more than once, so a pipe is copied to a temporary file.</summary>
 internal static class ImportInput

@@ -2,16 +2,16 @@ using System.Collections;
 using System.Runtime.InteropServices;
 using KvStore.Cli.Capacity;
 using KvStore.Cli.Output;
-using KvStore.Cli.Rows;
-using KvStore.Commands.Dumps;
+using KvStore.Cli.Transfer.Formats;
 using KvStore.Core.Accounts;
 using KvStore.Core.Buckets;
 using KvStore.Core.Calls;
 using KvStore.Core.Identity;
 using KvStore.Core.Journals;
 using KvStore.Core.Objects;
+using KvStore.Redis.Commands.Dumps;
 
-namespace KvStore.Cli.Exports;
+namespace KvStore.Cli.Transfer.Keys;
 
 /// <summary>The options that determine how an import interprets its file.</summary>
 internal sealed record ImportOptions(InputOptions Reading, KeySelection Filter)

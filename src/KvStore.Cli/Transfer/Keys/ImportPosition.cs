@@ -1,6 +1,6 @@
 using System.Security.Cryptography;
 
-namespace KvStore.Cli.Exports;
+namespace KvStore.Cli.Transfer.Keys;
 
 /// <summary>The progress of an import.</summary>
 /// <param name="Session">The session in the request ids of its writes.</param>

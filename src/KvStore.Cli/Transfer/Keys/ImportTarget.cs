@@ -4,7 +4,7 @@ using KvStore.Core.Calls;
 using KvStore.Core.Identity;
 using KvStore.Core.Placement;
 
-namespace KvStore.Cli.Exports;
+namespace KvStore.Cli.Transfer.Keys;
 
 /// <summary>The limits that a cluster applies to an import. They are those of a restore, so any export can be imported.</summary>
 internal sealed record ImportTarget(Func<BucketName, BucketDefinition?> Bucket, int MaxValueBytes)

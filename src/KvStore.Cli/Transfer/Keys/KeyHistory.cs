@@ -1,4 +1,4 @@
-namespace KvStore.Cli.Exports;
+namespace KvStore.Cli.Transfer.Keys;
 
 /// <summary>What has happened to a key since an import began.</summary>
 internal enum KeyHistory

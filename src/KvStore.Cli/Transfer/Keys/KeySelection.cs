@@ -1,9 +1,8 @@
 using System.Text;
-using KvStore.Commands;
 using KvStore.Core.Calls;
 using KvStore.Core.Identity;
 
-namespace KvStore.Cli.Exports;
+namespace KvStore.Cli.Transfer.Keys;
 
 /// <summary>
 /// Selects the keys that are in any of the buckets and match any of the patterns. An empty list matches everything.

@@ -7,7 +7,7 @@ using KvStore.Core.Identity;
 using KvStore.Core.Placement;
 using KvStore.Wire;
 
-namespace KvStore.Cli.Exports;
+namespace KvStore.Cli.Transfer.Keys;
 
 /// <summary>Requests pages of states, each from a primary of its partition, which saves a transfer. Thread-safe.</summary>
 internal sealed class StatePageReader(KvClient client, RetryPolicy retries, CancellationToken cancelled)

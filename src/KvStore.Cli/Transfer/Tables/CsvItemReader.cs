@@ -1,7 +1,7 @@
-using KvStore.Cli.Rows;
-using KvStore.Tables.Values;
+using KvStore.Cli.Transfer.Formats;
+using KvStore.DynamoDb.Tables.Values;
 
-namespace KvStore.Cli.TableFiles;
+namespace KvStore.Cli.Transfer.Tables;
 
 /// <summary>
 /// Reads one CSV file, which has an item in each row. An invalid row is skipped and reported to the diagnostics.

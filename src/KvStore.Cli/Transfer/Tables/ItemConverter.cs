@@ -1,12 +1,12 @@
 using System.Buffers;
 using System.Text.Json;
-using KvStore.Cli.Rows;
-using KvStore.Tables.Definitions;
-using KvStore.Tables.Errors;
-using KvStore.Tables.Validation;
-using KvStore.Tables.Values;
+using KvStore.Cli.Transfer.Formats;
+using KvStore.DynamoDb.Tables.Definitions;
+using KvStore.DynamoDb.Tables.Errors;
+using KvStore.DynamoDb.Tables.Validation;
+using KvStore.DynamoDb.Tables.Values;
 
-namespace KvStore.Cli.TableFiles;
+namespace KvStore.Cli.Transfer.Tables;
 
 /// <summary>Makes items of JSON objects and CSV rows. It throws a <see cref="BadRowException"/> for an invalid one.</summary>
 /// <param name="declared">The types that the user gave to attributes.</param>

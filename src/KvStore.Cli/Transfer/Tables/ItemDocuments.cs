@@ -1,9 +1,9 @@
 using System.Buffers;
 using System.Text;
 using System.Text.Json;
-using KvStore.Cli.Rows;
+using KvStore.Cli.Transfer.Formats;
 
-namespace KvStore.Cli.TableFiles;
+namespace KvStore.Cli.Transfer.Tables;
 
 /// <summary>One JSON object of a file of items.</summary>
 /// <param name="Line">The line on which it begins.</param>

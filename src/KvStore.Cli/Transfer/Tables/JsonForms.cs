@@ -1,9 +1,9 @@
 using System.Text;
 using System.Text.Json;
-using KvStore.Cli.Rows;
-using KvStore.Tables.Validation;
+using KvStore.Cli.Transfer.Formats;
+using KvStore.DynamoDb.Tables.Validation;
 
-namespace KvStore.Cli.TableFiles;
+namespace KvStore.Cli.Transfer.Tables;
 
 /// <summary>Recognizes the JSON documents that DynamoDB's tools read and write.</summary>
 internal static class JsonForms

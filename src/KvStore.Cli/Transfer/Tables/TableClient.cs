@@ -1,10 +1,9 @@
 using System.Text.Json;
-using KvStore.Cli.Exports;
 using KvStore.Cli.Nodes;
 using KvStore.Cli.Output;
 using KvStore.Core.RollingUpgrade;
 
-namespace KvStore.Cli.TableFiles;
+namespace KvStore.Cli.Transfer.Tables;
 
 /// <summary>
 /// Uses a cluster's DynamoDB tables through the HTTP API, which is open even if the DynamoDB port is not. A request that does not

@@ -1,9 +1,8 @@
 using System.CommandLine;
 using System.Text.Json;
-using KvStore.Cli.TableFiles;
-using KvStore.Tables.Values;
+using KvStore.DynamoDb.Tables.Values;
 
-namespace KvStore.Cli.Commands;
+namespace KvStore.Cli.Transfer.Tables;
 
 /// <summary>The options of kv import that define a missing DynamoDB table, and the types of attributes.</summary>
 internal sealed class TableDefinitionOptions

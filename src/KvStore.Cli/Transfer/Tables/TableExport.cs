@@ -1,10 +1,10 @@
 using System.IO.Compression;
 using System.Runtime.InteropServices;
 using System.Text.Json;
-using KvStore.Cli.Exports;
 using KvStore.Cli.Output;
+using KvStore.Cli.Transfer.Keys;
 
-namespace KvStore.Cli.TableFiles;
+namespace KvStore.Cli.Transfer.Tables;
 
 /// <summary>
 /// Scans tables page by page, and writes a line for each definition and each item. Each page is a gzip member of its own, so a

@@ -1,12 +1,12 @@
 using System.Diagnostics;
 using System.Text.Json;
-using KvStore.Cli.Exports;
+using KvStore.Cli.Commands;
 using KvStore.Cli.Nodes;
 using KvStore.Cli.Output;
-using KvStore.Cli.Rows;
-using KvStore.Cli.TableFiles;
+using KvStore.Cli.Transfer.Formats;
+using KvStore.Cli.Transfer.Keys;
 
-namespace KvStore.Cli.Commands;
+namespace KvStore.Cli.Transfer.Tables;
 
 /// <summary>kv export with --table or --all-tables: DynamoDB tables, as JSON lines.</summary>
 internal sealed class TableExportVerb(VerbContext context, string path, BulkOptions.Chosen bulk, bool isPlain, bool overwrites)

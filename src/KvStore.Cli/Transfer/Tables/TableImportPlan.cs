@@ -3,15 +3,15 @@ using System.Text;
 using System.Text.Json;
 using System.Text.Json.Serialization;
 using KvStore.Cli.Capacity;
-using KvStore.Cli.Exports;
 using KvStore.Cli.Output;
-using KvStore.Cli.Rows;
-using KvStore.Tables;
-using KvStore.Tables.Errors;
-using KvStore.Tables.Requests;
-using KvStore.Tables.Values;
+using KvStore.Cli.Transfer.Formats;
+using KvStore.Cli.Transfer.Keys;
+using KvStore.DynamoDb.Tables;
+using KvStore.DynamoDb.Tables.Errors;
+using KvStore.DynamoDb.Tables.Requests;
+using KvStore.DynamoDb.Tables.Values;
 
-namespace KvStore.Cli.TableFiles;
+namespace KvStore.Cli.Transfer.Tables;
 
 /// <summary>The options that determine how an import into tables interprets its input.</summary>
 /// <param name="Tables">Selects among the input's tables. If the input names no table for some items, it names theirs.</param>

@@ -1,10 +1,10 @@
 using System.Text.Json;
-using KvStore.Cli.Exports;
 using KvStore.Cli.Output;
-using KvStore.Tables.Restoring;
-using KvStore.Tables.Values;
+using KvStore.Cli.Transfer.Keys;
+using KvStore.DynamoDb.Tables.Restoring;
+using KvStore.DynamoDb.Tables.Values;
 
-namespace KvStore.Cli.TableFiles;
+namespace KvStore.Cli.Transfer.Tables;
 
 /// <summary>The progress of an import into tables.</summary>
 /// <param name="Tables">The fingerprint of the tables' ids. Progress is void once a table has been deleted.</param>

@@ -1,13 +1,13 @@
 using System.Diagnostics;
 using KvStore.Cli.Capacity;
-using KvStore.Cli.Exports;
+using KvStore.Cli.Commands;
 using KvStore.Cli.Nodes;
 using KvStore.Cli.Output;
-using KvStore.Cli.TableFiles;
+using KvStore.Cli.Transfer.Formats;
 using KvStore.Core.Buckets;
-using KvStore.Tables;
+using KvStore.DynamoDb.Tables;
 
-namespace KvStore.Cli.Commands;
+namespace KvStore.Cli.Transfer.Tables;
 
 /// <summary>kv import of DynamoDB items: checks the whole input, creates the missing tables, and writes the items.</summary>
 internal sealed class TableImportVerb(
@@ -77,7 +77,7 @@ internal sealed class TableImportVerb(
         var existing = (await cluster.List()).ToHashSet();
         var plan = new TableImportPlan(
             input, options, (table, definition) => TargetTable.Resolve(cluster, table, existing.Contains(table), definition));
-        Rows.ReadDiagnostics diagnostics;
+        ReadDiagnostics diagnostics;
         using (var progress = new ProgressLine())
             diagnostics = await plan.Check(progress, item => HttpVerb.Remark($"skipping {item}"), context.Cancelled);
         ImportOutput.PrintFindings(diagnostics, name, options.SkipsRefused, "items");

@@ -2,11 +2,11 @@ using System.IO.Compression;
 using System.Security.Cryptography;
 using System.Text;
 using System.Text.Json;
-using KvStore.Cli.Rows;
-using KvStore.Tables.Definitions;
-using KvStore.Tables.Validation;
+using KvStore.Cli.Transfer.Formats;
+using KvStore.DynamoDb.Tables.Definitions;
+using KvStore.DynamoDb.Tables.Validation;
 
-namespace KvStore.Cli.TableFiles;
+namespace KvStore.Cli.Transfer.Tables;
 
 /// <summary>
 /// The input of an import into tables: one file, or the files of a folder such as DynamoDB's export to S3. Each may be compressed
@@ -77,7 +77,7 @@ internal sealed class TableInput
     public static JsonElement ReadDocument(string path)
     {
         using var reader = new StreamReader(path);
-        var start = new char[4 * Tables.TableLimits.DefinitionBytes];
+        var start = new char[4 * KvStore.DynamoDb.Tables.TableLimits.DefinitionBytes];
         var text = new string(start, 0, reader.ReadBlock(start));
         var invalid = text.IndexOf('\uFFFD', StringComparison.Ordinal);
         if (invalid >= 0)
@@ -89,7 +89,7 @@ internal sealed class TableInput
             using var json = RequestJson.Parse(Encoding.UTF8.GetBytes(text));
             return json.RootElement.Clone();
         }
-        catch (Tables.Errors.TableException)
+        catch (KvStore.DynamoDb.Tables.Errors.TableException)
         {
             throw new CliException(ExitCode.Failed, $"{path} is not one JSON object; nothing was written. Correct that file.");
         }

@@ -1,10 +1,10 @@
 using System.Text.Json;
 using KvStore.Cli.Output;
-using KvStore.Tables.Definitions;
-using KvStore.Tables.Validation;
-using KvStore.Tables.Values;
+using KvStore.DynamoDb.Tables.Definitions;
+using KvStore.DynamoDb.Tables.Validation;
+using KvStore.DynamoDb.Tables.Values;
 
-namespace KvStore.Cli.TableFiles;
+namespace KvStore.Cli.Transfer.Tables;
 
 /// <summary>A table into which items are imported.</summary>
 /// <param name="Name">Its name in the cluster.</param>

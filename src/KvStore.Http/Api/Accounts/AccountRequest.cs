@@ -1,7 +1,7 @@
 using KvStore.Core.Accounts;
-using KvStore.Listeners.Keys;
+using KvStore.Ports.Keys;
 
-namespace KvStore.Listeners.Http.Accounts;
+namespace KvStore.Http.Api.Accounts;
 
 /// <summary>The body of a request that creates or alters an account. An omitted field keeps its value.</summary>
 internal sealed class AccountRequest

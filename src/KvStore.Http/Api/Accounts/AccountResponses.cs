@@ -1,11 +1,11 @@
 using System.Security.Cryptography.X509Certificates;
 using KvStore.Core.Accounts;
-using KvStore.Listeners.Security;
 using KvStore.Node;
 using KvStore.Node.RingOwner;
+using KvStore.Ports.Security;
 using Microsoft.AspNetCore.Http;
 
-namespace KvStore.Listeners.Http.Accounts;
+namespace KvStore.Http.Api.Accounts;
 
 /// <summary>
 /// Makes changes of the accounts, and builds the responses.

@@ -1,12 +1,13 @@
 using KvStore.Core.Accounts;
 using KvStore.Core.Placement;
-using KvStore.Listeners.Keys;
 using KvStore.Node;
+using KvStore.Ports.Keys;
+using KvStore.Ports.Web;
 using KvStore.Wire;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Routing;
 
-namespace KvStore.Listeners.Http.Accounts;
+namespace KvStore.Http.Api.Accounts;
 
 /// <summary>HTTP routes for restoring accounts. The body is the backup's catalogue in the binary wire format.</summary>
 internal sealed class AccountRestoreEndpoints(KvNode node)

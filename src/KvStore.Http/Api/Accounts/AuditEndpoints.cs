@@ -5,7 +5,7 @@ using KvStore.Storage;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Routing;
 
-namespace KvStore.Listeners.Http.Accounts;
+namespace KvStore.Http.Api.Accounts;
 
 /// <summary>The HTTP route that returns the newest entries of this node's audit log.</summary>
 internal static class AuditEndpoints

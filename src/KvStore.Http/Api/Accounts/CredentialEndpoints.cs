@@ -1,12 +1,13 @@
 using KvStore.Core.Accounts;
-using KvStore.Listeners.Runtime;
-using KvStore.Listeners.Security;
 using KvStore.Node;
+using KvStore.Ports.Runtime;
+using KvStore.Ports.Security;
+using KvStore.Ports.Web;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Routing;
-using static KvStore.Listeners.Http.Accounts.AccountEndpoints;
+using static KvStore.Http.Api.Accounts.AccountEndpoints;
 
-namespace KvStore.Listeners.Http.Accounts;
+namespace KvStore.Http.Api.Accounts;
 
 /// <summary>
 /// HTTP routes that add and remove an account's passwords, certificate names and access keys.

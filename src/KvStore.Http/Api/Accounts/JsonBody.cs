@@ -1,9 +1,10 @@
 using System.Text.Json;
 using System.Text.Json.Serialization;
-using KvStore.Listeners.Keys;
+using KvStore.Ports.Keys;
+using KvStore.Ports.Web;
 using Microsoft.AspNetCore.Http;
 
-namespace KvStore.Listeners.Http.Accounts;
+namespace KvStore.Http.Api.Accounts;
 
 /// <summary>
 /// Reads the JSON object in a request's body, whatever its content type. An empty body is an empty object.

@@ -1,10 +1,10 @@
 using System.Text;
 using KvStore.Core.Accounts;
-using KvStore.Listeners.Keys;
-using KvStore.Listeners.Security;
 using KvStore.Node;
+using KvStore.Ports.Keys;
+using KvStore.Ports.Security;
 
-namespace KvStore.Listeners.Http.Accounts;
+namespace KvStore.Http.Api.Accounts;
 
 /// <summary>A password that a request has given or asked for.</summary>
 /// <param name="hash">Its hash.</param>

@@ -1,11 +1,11 @@
 using System.Text.RegularExpressions;
 using KvStore.Core.Accounts;
-using KvStore.Listeners.Runtime;
 using KvStore.Node;
+using KvStore.Ports.Runtime;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Routing;
 
-namespace KvStore.Listeners.Http.Accounts;
+namespace KvStore.Http.Api.Accounts;
 
 /// <summary>HTTP routes for the list of revoked certificates. A certificate is named by its issuer and serial number.</summary>
 internal static partial class RevocationEndpoints

@@ -5,7 +5,7 @@ using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Routing;
 using Microsoft.Net.Http.Headers;
 
-namespace KvStore.Listeners.Http.Metrics;
+namespace KvStore.Http.Api.Metrics;
 
 /// <summary>Serves <c>/metrics</c>, in the format and encoding that the scraper asks for.</summary>
 internal static class MetricsEndpoint

@@ -1,7 +1,7 @@
 using OpenTelemetry;
 using OpenTelemetry.Metrics;
 
-namespace KvStore.Listeners.Http.Metrics;
+namespace KvStore.Http.Api.Metrics;
 
 /// <summary>
 /// Collects a meter provider's metrics on demand. The provider owns it, through <see cref="Reader"/>. Thread-safe.

@@ -1,6 +1,6 @@
 using OpenTelemetry.Metrics;
 
-namespace KvStore.Listeners.Http.Metrics;
+namespace KvStore.Http.Api.Metrics;
 
 /// <summary>
 /// Translates names as OpenTelemetry's specification for Prometheus does: the counter <c>kv.storage.written</c> with the unit

@@ -3,7 +3,7 @@ using System.Text;
 using OpenTelemetry.Metrics;
 using OpenTelemetry.Resources;
 
-namespace KvStore.Listeners.Http.Metrics;
+namespace KvStore.Http.Api.Metrics;
 
 /// <summary>
 /// Writes one scrape in the Prometheus text format or in OpenMetrics. OpenTelemetry's own exporter has no stable release, so an

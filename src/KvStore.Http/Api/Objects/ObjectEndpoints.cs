@@ -1,18 +1,19 @@
-using KvStore.Commands;
-using KvStore.Commands.Accounts;
-using KvStore.Commands.Calls;
-using KvStore.Commands.Codecs;
 using KvStore.Core.Identity;
-using KvStore.Listeners.Keys;
-using KvStore.Listeners.Requests;
 using KvStore.Node.Accounts;
 using KvStore.Node.Memory;
+using KvStore.Ports.Keys;
+using KvStore.Ports.Requests;
+using KvStore.Ports.Web;
+using KvStore.Redis.Commands;
+using KvStore.Redis.Commands.Accounts;
+using KvStore.Redis.Commands.Calls;
+using KvStore.Redis.Commands.Codecs;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Http.HttpResults;
 using Microsoft.AspNetCore.Routing;
 
-namespace KvStore.Listeners.Http.Objects;
+namespace KvStore.Http.Api.Objects;
 
 /// <summary>
 /// HTTP routes for hashes, lists, sets, sorted sets and streams. Each request matches one of the <see cref="ObjectRoutes"/> and

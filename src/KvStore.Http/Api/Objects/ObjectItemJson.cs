@@ -1,12 +1,12 @@
 using System.Text;
 using System.Text.Json;
 using System.Text.Unicode;
-using KvStore.Commands.Calls;
 using KvStore.Core.Objects;
 using KvStore.Node.Memory;
+using KvStore.Redis.Commands.Calls;
 using Microsoft.AspNetCore.Http;
 
-namespace KvStore.Listeners.Http.Objects;
+namespace KvStore.Http.Api.Objects;
 
 /// <summary>
 /// The JSON format of an object's items. Bytes are a string if they are valid UTF-8, and otherwise <c>{"base64":"..."}</c>.

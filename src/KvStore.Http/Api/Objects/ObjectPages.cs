@@ -1,14 +1,14 @@
 using System.Buffers.Text;
 using System.Globalization;
 using System.Text.Json;
-using KvStore.Commands.Calls;
-using KvStore.Commands.Objects;
 using KvStore.Core.Objects;
 using KvStore.Core.RollingUpgrade;
-using KvStore.Listeners.Keys;
+using KvStore.Ports.Keys;
+using KvStore.Redis.Commands.Calls;
+using KvStore.Redis.Commands.Objects;
 using Microsoft.AspNetCore.Http;
 
-namespace KvStore.Listeners.Http.Objects;
+namespace KvStore.Http.Api.Objects;
 
 /// <summary>
 /// Stateless pagination of an object. The cursor <c>next</c> is a prefix letter followed by the last name, the last score

@@ -1,11 +1,11 @@
 using System.Globalization;
-using KvStore.Commands;
-using KvStore.Commands.Calls;
-using KvStore.Commands.Streams;
 using KvStore.Core.Identity;
+using KvStore.Redis.Commands;
+using KvStore.Redis.Commands.Calls;
+using KvStore.Redis.Commands.Streams;
 using Microsoft.AspNetCore.Http;
 
-namespace KvStore.Listeners.Http.Objects;
+namespace KvStore.Http.Api.Objects;
 
 /// <summary>
 /// The parameters of an object request. An invalid one throws, as in ASP.NET, and <see cref="ErrorResponses"/> writes the

@@ -1,7 +1,7 @@
-using KvStore.Commands;
+using KvStore.Redis.Commands;
 using Microsoft.AspNetCore.Http;
 
-namespace KvStore.Listeners.Http.Objects;
+namespace KvStore.Http.Api.Objects;
 
 /// <summary>One form of an object request.</summary>
 /// <param name="Kind">The path segment before the key.</param>

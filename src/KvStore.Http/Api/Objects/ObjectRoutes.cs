@@ -1,11 +1,11 @@
 using System.Globalization;
-using KvStore.Commands;
-using KvStore.Commands.Calls;
-using KvStore.Commands.Transactions;
 using KvStore.Core.Objects;
+using KvStore.Redis.Commands;
+using KvStore.Redis.Commands.Calls;
+using KvStore.Redis.Commands.Transactions;
 using Microsoft.AspNetCore.Http;
 
-namespace KvStore.Listeners.Http.Objects;
+namespace KvStore.Http.Api.Objects;
 
 /// <summary>Maps each object request to a command. For a given path and method, the first matching form is used.</summary>
 internal static class ObjectRoutes

@@ -1,6 +1,6 @@
 using static KvStore.Wire.ReportProtocol;
 
-namespace KvStore.Listeners.WebUi.History;
+namespace KvStore.Http.WebUi.History;
 
 /// <summary>
 /// The members' samples of one interval, added up. Its size does not depend on their number. Owned by a

@@ -2,7 +2,7 @@ using KvStore.Core.Identity;
 using KvStore.Node;
 using KvStore.Node.Health;
 
-namespace KvStore.Listeners.WebUi.History;
+namespace KvStore.Http.WebUi.History;
 
 /// <summary>The ring and its members, as a node sees them at one moment. Immutable.</summary>
 /// <param name="IsChanging">Whether a ring change is running.</param>

@@ -3,7 +3,7 @@ using KvStore.Core.Identity;
 using static KvStore.Node.SampleHistory;
 using static KvStore.Wire.ReportProtocol;
 
-namespace KvStore.Listeners.WebUi.History;
+namespace KvStore.Http.WebUi.History;
 
 /// <summary>
 /// The last hour of the whole cluster, as this node's web UI shows it: the points of the charts, and the events. What a member

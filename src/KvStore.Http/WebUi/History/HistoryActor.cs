@@ -5,7 +5,7 @@ using KvStore.Node.Calls;
 using KvStore.Node.Clocks;
 using KvStore.Wire;
 
-namespace KvStore.Listeners.WebUi.History;
+namespace KvStore.Http.WebUi.History;
 
 /// <summary>/user/kv-history: samples this node at the start of each interval, whether or not a web UI is open.</summary>
 internal sealed class HistoryActor : ReceiveActor, IWithTimers

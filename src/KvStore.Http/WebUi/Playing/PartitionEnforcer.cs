@@ -1,10 +1,10 @@
 using Akka.Actor;
 using KvStore.Core.Identity;
-using KvStore.Listeners.Runtime;
 using KvStore.Node;
 using KvStore.Node.Links;
+using KvStore.Ports.Runtime;
 
-namespace KvStore.Listeners.WebUi.Playing;
+namespace KvStore.Http.WebUi.Playing;
 
 /// <summary>
 /// Blocks this node's links as split.json specifies. It reads the file at startup and on request. During a network partition it

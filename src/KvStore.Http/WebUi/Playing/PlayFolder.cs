@@ -3,7 +3,7 @@ using KvStore.Core.Identity;
 using KvStore.Transport.Delays;
 using KvStore.Transport.Processes;
 
-namespace KvStore.Listeners.WebUi.Playing;
+namespace KvStore.Http.WebUi.Playing;
 
 /// <summary>
 /// The folder of a cluster started by kv up. It contains cluster.json, which only kv writes, and split.json, which lists the

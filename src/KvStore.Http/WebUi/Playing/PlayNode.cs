@@ -1,7 +1,7 @@
 using KvStore.Core.Identity;
 using KvStore.Transport.Processes;
 
-namespace KvStore.Listeners.WebUi.Playing;
+namespace KvStore.Http.WebUi.Playing;
 
 /// <summary>A node's entry in the cluster.json of kv up.</summary>
 internal sealed record PlayNode(int Index, string Id, int HttpPort, int Pid, long ProcessStarted)

@@ -3,12 +3,12 @@ using System.Text;
 using System.Text.Json;
 using KvStore.Core.Accounts;
 using KvStore.Core.Identity;
-using KvStore.Listeners.Http;
 using KvStore.Node;
+using KvStore.Ports.Web;
 using KvStore.Transport.Processes;
 using Microsoft.AspNetCore.Http;
 
-namespace KvStore.Listeners.WebUi.Playing;
+namespace KvStore.Http.WebUi.Playing;
 
 /// <summary>
 /// Injects faults into a cluster started by kv up. Thread-safe.

@@ -1,10 +1,10 @@
 using System.Security.Cryptography.X509Certificates;
 using System.Text.Json;
-using KvStore.Listeners.Http;
-using KvStore.Listeners.Runtime;
+using KvStore.Ports.Runtime;
+using KvStore.Ports.Web;
 using Microsoft.AspNetCore.Http;
 
-namespace KvStore.Listeners.WebUi.Playing;
+namespace KvStore.Http.WebUi.Playing;
 
 /// <summary>
 /// A client for the HTTP ports of the playground's nodes. A simulated network partition does not affect these ports, so one web

@@ -1,7 +1,7 @@
 using KvStore.Core.Identity;
 using KvStore.Storage.Vfs;
 
-namespace KvStore.Listeners.WebUi.Playing;
+namespace KvStore.Http.WebUi.Playing;
 
 /// <summary>
 /// Delays a node's syncs while the playground says so. It looks at the playground's folder only before a sync, and at most four

@@ -1,8 +1,8 @@
-using KvStore.Commands;
 using KvStore.Core.Identity;
 using KvStore.Core.Strong;
 using KvStore.Node.Announcements;
 using KvStore.Node.Calls;
+using KvStore.Redis.Commands;
 using KvStore.Wire;
 
 namespace KvStore.Node.PartitionLogs;

@@ -1,12 +1,12 @@
-using KvStore.Commands;
-using KvStore.Commands.Accounts;
-using KvStore.Commands.Scripts;
-using KvStore.Commands.Transactions;
 using KvStore.Core.Calls;
 using KvStore.Core.Identity;
 using KvStore.Core.PartitionLogs;
 using KvStore.Core.Strong;
 using KvStore.Node.Calls;
+using KvStore.Redis.Commands;
+using KvStore.Redis.Commands.Accounts;
+using KvStore.Redis.Commands.Scripts;
+using KvStore.Redis.Commands.Transactions;
 
 namespace KvStore.Node.PartitionLogs;
 

@@ -1,10 +1,10 @@
 using System.Collections.Concurrent;
 using KvStore.Core.Identity;
-using KvStore.Tables;
-using KvStore.Tables.Calls;
-using KvStore.Tables.Catalogue;
-using KvStore.Tables.Definitions;
-using KvStore.Tables.Errors;
+using KvStore.DynamoDb.Tables;
+using KvStore.DynamoDb.Tables.Calls;
+using KvStore.DynamoDb.Tables.Catalogue;
+using KvStore.DynamoDb.Tables.Definitions;
+using KvStore.DynamoDb.Tables.Errors;
 
 namespace KvStore.Node.Tables;
 

@@ -3,9 +3,9 @@ using KvStore.Core.Calls;
 using KvStore.Core.Identity;
 using KvStore.Core.PartitionLogs;
 using KvStore.Core.Placement;
+using KvStore.DynamoDb.Tables.Calls;
+using KvStore.DynamoDb.Tables.Catalogue;
 using KvStore.Node.Calls;
-using KvStore.Tables.Calls;
-using KvStore.Tables.Catalogue;
 using KvStore.Wire;
 
 namespace KvStore.Node.Tables;

@@ -1,5 +1,5 @@
 using KvStore.Core.Identity;
-using KvStore.Tables.Definitions;
+using KvStore.DynamoDb.Tables.Definitions;
 
 namespace KvStore.Node.Tables;
 

@@ -1,7 +1,7 @@
 using KvStore.Core.Identity;
-using KvStore.Tables.Calls;
-using KvStore.Tables.Errors;
-using KvStore.Tables.Transactions;
+using KvStore.DynamoDb.Tables.Calls;
+using KvStore.DynamoDb.Tables.Errors;
+using KvStore.DynamoDb.Tables.Transactions;
 
 namespace KvStore.Node.Tables;
 

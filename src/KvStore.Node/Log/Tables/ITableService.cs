@@ -1,8 +1,8 @@
-using KvStore.Tables.Definitions;
-using KvStore.Tables.Errors;
-using KvStore.Tables.Requests;
-using KvStore.Tables.Transactions;
-using KvStore.Tables.Values;
+using KvStore.DynamoDb.Tables.Definitions;
+using KvStore.DynamoDb.Tables.Errors;
+using KvStore.DynamoDb.Tables.Requests;
+using KvStore.DynamoDb.Tables.Transactions;
+using KvStore.DynamoDb.Tables.Values;
 
 namespace KvStore.Node.Tables;
 

@@ -1,8 +1,8 @@
-using KvStore.Tables;
-using KvStore.Tables.Calls;
-using KvStore.Tables.Errors;
-using KvStore.Tables.Requests;
-using KvStore.Tables.Values;
+using KvStore.DynamoDb.Tables;
+using KvStore.DynamoDb.Tables.Calls;
+using KvStore.DynamoDb.Tables.Errors;
+using KvStore.DynamoDb.Tables.Requests;
+using KvStore.DynamoDb.Tables.Values;
 
 namespace KvStore.Node.Tables;
 

@@ -1,7 +1,7 @@
 using KvStore.Core.Buckets;
 using KvStore.Core.Calls;
-using KvStore.Tables;
-using KvStore.Tables.Errors;
+using KvStore.DynamoDb.Tables;
+using KvStore.DynamoDb.Tables.Errors;
 using KvStore.Wire;
 
 namespace KvStore.Node.Tables;

@@ -1,10 +1,10 @@
 using KvStore.Core.Calls;
-using KvStore.Tables.Definitions;
-using KvStore.Tables.Errors;
-using KvStore.Tables.Expressions;
-using KvStore.Tables.Requests;
-using KvStore.Tables.Restoring;
-using KvStore.Tables.Values;
+using KvStore.DynamoDb.Tables.Definitions;
+using KvStore.DynamoDb.Tables.Errors;
+using KvStore.DynamoDb.Tables.Expressions;
+using KvStore.DynamoDb.Tables.Requests;
+using KvStore.DynamoDb.Tables.Restoring;
+using KvStore.DynamoDb.Tables.Values;
 
 namespace KvStore.Node.Tables;
 

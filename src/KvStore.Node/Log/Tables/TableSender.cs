@@ -4,14 +4,14 @@ using KvStore.Core.Calls;
 using KvStore.Core.Identity;
 using KvStore.Core.PartitionLogs;
 using KvStore.Core.Routing;
+using KvStore.DynamoDb.Tables.Calls;
+using KvStore.DynamoDb.Tables.Transactions;
 using KvStore.Node.Actors;
 using KvStore.Node.Addresses;
 using KvStore.Node.Calls;
 using KvStore.Node.RingOwner;
 using KvStore.Node.Routing;
 using KvStore.Node.Sending;
-using KvStore.Tables.Calls;
-using KvStore.Tables.Transactions;
 using KvStore.Transport.Loop;
 using KvStore.Wire;
 

@@ -1,10 +1,10 @@
 using KvStore.Core.Identity;
 using KvStore.Core.RollingUpgrade;
-using KvStore.Tables;
-using KvStore.Tables.Calls;
-using KvStore.Tables.Errors;
-using KvStore.Tables.Requests;
-using KvStore.Tables.Transactions;
+using KvStore.DynamoDb.Tables;
+using KvStore.DynamoDb.Tables.Calls;
+using KvStore.DynamoDb.Tables.Errors;
+using KvStore.DynamoDb.Tables.Requests;
+using KvStore.DynamoDb.Tables.Transactions;
 
 namespace KvStore.Node.Tables;
 

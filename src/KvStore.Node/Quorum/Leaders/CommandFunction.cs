@@ -1,14 +1,14 @@
 using System.Collections.Immutable;
 using System.Runtime.InteropServices;
-using KvStore.Commands;
-using KvStore.Commands.Accounts;
-using KvStore.Commands.Transactions;
 using KvStore.Core.Calls;
 using KvStore.Core.Clocks;
 using KvStore.Core.Identity;
 using KvStore.Core.Objects;
 using KvStore.Core.Transactions;
 using KvStore.Node.Calls;
+using KvStore.Redis.Commands;
+using KvStore.Redis.Commands.Accounts;
+using KvStore.Redis.Commands.Transactions;
 
 namespace KvStore.Node.Leaders;
 

@@ -1,9 +1,9 @@
 using System.Runtime.CompilerServices;
 using Akka.Actor;
-using KvStore.Commands;
 using KvStore.Core.Calls;
 using KvStore.Core.Leaders;
 using KvStore.Node.Calls;
+using KvStore.Redis.Commands;
 using KvStore.Wire;
 
 namespace KvStore.Node.Leaders;

@@ -1,11 +1,11 @@
 using System.Collections.Immutable;
 using System.Runtime.CompilerServices;
-using KvStore.Commands;
 using KvStore.Core.Buckets;
 using KvStore.Core.Identity;
 using KvStore.Core.RollingUpgrade;
 using KvStore.Core.Transactions;
 using KvStore.Node.Calls;
+using KvStore.Redis.Commands;
 using KvStore.Wire;
 
 namespace KvStore.Node.Leaders;

@@ -1,6 +1,5 @@
 using System.Diagnostics;
 using Akka.Actor;
-using KvStore.Commands;
 using KvStore.Core;
 using KvStore.Core.Buckets;
 using KvStore.Core.Calls;
@@ -15,6 +14,7 @@ using KvStore.Node.Actors;
 using KvStore.Node.Addresses;
 using KvStore.Node.Calls;
 using KvStore.Node.Coordination;
+using KvStore.Redis.Commands;
 using KvStore.Wire;
 
 namespace KvStore.Node.Leaders;

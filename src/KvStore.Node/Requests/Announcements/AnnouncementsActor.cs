@@ -1,12 +1,12 @@
 using System.Diagnostics;
 using Akka.Actor;
-using KvStore.Commands.Keys;
 using KvStore.Core.Announcements;
 using KvStore.Core.Identity;
 using KvStore.Core.Placement;
 using KvStore.Node.Actors;
 using KvStore.Node.Health;
 using KvStore.Node.Membership;
+using KvStore.Redis.Commands.Keys;
 using KvStore.Wire;
 
 namespace KvStore.Node.Announcements;

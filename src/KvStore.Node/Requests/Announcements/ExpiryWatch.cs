@@ -1,8 +1,8 @@
 using Akka.Actor;
-using KvStore.Commands;
 using KvStore.Core.Announcements;
 using KvStore.Core.Identity;
 using KvStore.Node.Membership;
+using KvStore.Redis.Commands;
 using KvStore.Wire;
 
 namespace KvStore.Node.Announcements;

@@ -1,9 +1,9 @@
 using Akka.Actor;
-using KvStore.Commands;
-using KvStore.Commands.Objects;
-using KvStore.Commands.Transactions;
 using KvStore.Core.Announcements;
 using KvStore.Node.Membership;
+using KvStore.Redis.Commands;
+using KvStore.Redis.Commands.Objects;
+using KvStore.Redis.Commands.Transactions;
 using KvStore.Wire;
 
 namespace KvStore.Node.Announcements;

@@ -1,11 +1,11 @@
 using System.Text;
-using KvStore.Commands;
-using KvStore.Commands.Keys;
 using KvStore.Core.Buckets;
 using KvStore.Core.Identity;
 using KvStore.Core.PubSub;
 using KvStore.Node.Calls;
 using KvStore.Node.PubSub;
+using KvStore.Redis.Commands;
+using KvStore.Redis.Commands.Keys;
 
 namespace KvStore.Node.Announcements;
 

@@ -1,10 +1,10 @@
 using Akka.Actor;
 using KvStore.Client.Connection;
-using KvStore.Commands;
-using KvStore.Commands.Codecs;
 using KvStore.Core.Calls;
 using KvStore.Core.Identity;
 using KvStore.Node.Membership;
+using KvStore.Redis.Commands;
+using KvStore.Redis.Commands.Codecs;
 using KvStore.Wire;
 
 namespace KvStore.Node.Announcements;

@@ -61,7 +61,7 @@ internal static class LeaderReports
         if (result.Answer is ReplyWithEffects { Effects: var effects })
         {
             foreach (var key in effects.Commands.SelectMany(command => command.Keys).Reverse()
-                .DistinctBy(key => key.Key, Commands.BytesComparer.Instance).Reverse())
+                .DistinctBy(key => key.Key, KvStore.Redis.Commands.BytesComparer.Instance).Reverse())
             {
                 announcements.OnAcknowledged(
                     request.Key with { Key = Key.Create(key.Key) }, key.After.Exists, key.After.Version, request.Request);

@@ -1,8 +1,8 @@
 using Akka.Actor;
-using KvStore.Commands.Keys;
 using KvStore.Core.Announcements;
 using KvStore.Core.Identity;
 using KvStore.Node.PubSub;
+using KvStore.Redis.Commands.Keys;
 using KvStore.Wire;
 
 namespace KvStore.Node.Announcements;

@@ -1,9 +1,9 @@
-using KvStore.Commands;
-using KvStore.Commands.Codecs;
 using KvStore.Core.Calls;
 using KvStore.Core.Identity;
 using KvStore.Node.Memory;
 using KvStore.Node.Overload;
+using KvStore.Redis.Commands;
+using KvStore.Redis.Commands.Codecs;
 
 namespace KvStore.Node.Calls;
 

@@ -1,8 +1,8 @@
 using System.Collections.Immutable;
-using KvStore.Commands;
 using KvStore.Core.Calls;
 using KvStore.Core.Identity;
 using KvStore.Core.PartitionLogs;
+using KvStore.Redis.Commands;
 
 namespace KvStore.Node.Calls;
 

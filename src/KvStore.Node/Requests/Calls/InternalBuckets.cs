@@ -1,5 +1,5 @@
-using KvStore.Commands;
 using KvStore.Core.Identity;
+using KvStore.Redis.Commands;
 using KvStore.Wire;
 
 namespace KvStore.Node.Calls;

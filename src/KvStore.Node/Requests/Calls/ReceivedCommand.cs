@@ -1,15 +1,15 @@
 using System.Buffers;
 using System.Diagnostics.CodeAnalysis;
-using KvStore.Commands;
-using KvStore.Commands.Codecs;
-using KvStore.Commands.Copies;
-using KvStore.Commands.Transactions;
 using KvStore.Core.Buckets;
 using KvStore.Core.Calls;
 using KvStore.Core.Identity;
 using KvStore.Core.SizeLimits;
 using KvStore.Node.Memory;
 using KvStore.Node.Overload;
+using KvStore.Redis.Commands;
+using KvStore.Redis.Commands.Codecs;
+using KvStore.Redis.Commands.Copies;
+using KvStore.Redis.Commands.Transactions;
 using KvStore.Transport.Loop;
 using KvStore.Wire;
 

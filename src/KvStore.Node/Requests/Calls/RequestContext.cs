@@ -1,7 +1,5 @@
 using System.Collections.Immutable;
 using Akka.Actor;
-using KvStore.Commands;
-using KvStore.Commands.Objects;
 using KvStore.Core.Causality;
 using KvStore.Core.Identity;
 using KvStore.Core.Paxos;
@@ -19,6 +17,8 @@ using KvStore.Node.Memory;
 using KvStore.Node.Overload;
 using KvStore.Node.Pauses;
 using KvStore.Node.Settings;
+using KvStore.Redis.Commands;
+using KvStore.Redis.Commands.Objects;
 using KvStore.Wire;
 
 namespace KvStore.Node.Calls;

@@ -1,4 +1,3 @@
-using KvStore.Commands.Accounts;
 using KvStore.Core.Accounts;
 using KvStore.Core.Announcements;
 using KvStore.Core.Buckets;
@@ -8,6 +7,7 @@ using KvStore.Core.Placement;
 using KvStore.Core.SortedRows;
 using KvStore.Core.StrongCalls;
 using KvStore.Node.Accounts;
+using KvStore.Redis.Commands.Accounts;
 using KvStore.Wire;
 using static KvStore.Wire.ClientProtocol;
 

@@ -1,14 +1,14 @@
 using System.Collections.Frozen;
 using System.Text;
 using Akka.Actor;
-using KvStore.Commands;
-using KvStore.Commands.Codecs;
 using KvStore.Core.Identity;
 using KvStore.Core.Overload;
 using KvStore.Core.Transactions;
 using KvStore.Node.Actors;
 using KvStore.Node.Calls;
 using KvStore.Node.Memory;
+using KvStore.Redis.Commands;
+using KvStore.Redis.Commands.Codecs;
 using KvStore.Wire;
 
 namespace KvStore.Node.Overload;

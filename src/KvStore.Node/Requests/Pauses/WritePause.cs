@@ -1,8 +1,8 @@
-using KvStore.Commands;
-using KvStore.Commands.Transactions;
 using KvStore.Core.Identity;
 using KvStore.Core.StrongCalls;
 using KvStore.Node.Calls;
+using KvStore.Redis.Commands;
+using KvStore.Redis.Commands.Transactions;
 using KvStore.Wire;
 
 namespace KvStore.Node.Pauses;

@@ -1,5 +1,4 @@
 using Akka.Actor;
-using KvStore.Commands;
 using KvStore.Core.Health;
 using KvStore.Core.Identity;
 using KvStore.Core.PubSub;

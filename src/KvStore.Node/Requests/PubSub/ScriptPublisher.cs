@@ -1,7 +1,7 @@
-using KvStore.Commands;
 using KvStore.Core.Identity;
 using KvStore.Core.PubSub;
 using KvStore.Node.Calls;
+using KvStore.Redis.Commands;
 
 namespace KvStore.Node.PubSub;
 

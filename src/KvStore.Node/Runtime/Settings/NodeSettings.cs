@@ -1,12 +1,12 @@
 using System.Collections.Immutable;
 using Akka.Configuration;
-using KvStore.Commands.Keys;
 using KvStore.Core.Accounts;
 using KvStore.Core.Buckets;
 using KvStore.Core.Identity;
 using KvStore.Core.Links;
 using KvStore.Core.Membership;
 using KvStore.Core.Placement;
+using KvStore.Redis.Commands.Keys;
 
 namespace KvStore.Node.Settings;
 

@@ -1,4 +1,4 @@
-using KvStore.Data.Backups;
+using KvStore.Backups.Full;
 
 namespace KvStore.Node.Settings;
 

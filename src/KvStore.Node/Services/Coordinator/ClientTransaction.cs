@@ -1,8 +1,5 @@
 using System.Buffers;
 using Akka.Actor;
-using KvStore.Commands;
-using KvStore.Commands.Codecs;
-using KvStore.Commands.Transactions;
 using KvStore.Core.Calls;
 using KvStore.Core.Identity;
 using KvStore.Core.Transactions;
@@ -10,6 +7,9 @@ using KvStore.Node.Addresses;
 using KvStore.Node.Calls;
 using KvStore.Node.Routing;
 using KvStore.Node.Transactions;
+using KvStore.Redis.Commands;
+using KvStore.Redis.Commands.Codecs;
+using KvStore.Redis.Commands.Transactions;
 using KvStore.Wire;
 
 namespace KvStore.Node.Coordinator;

@@ -1,6 +1,6 @@
+using KvStore.Backups.Full;
+using KvStore.Backups.Restore;
 using KvStore.Data;
-using KvStore.Data.Archives;
-using KvStore.Data.Backups;
 using KvStore.Node.Membership;
 using KvStore.Storage;
 using KvStore.Storage.Format;

@@ -1,6 +1,7 @@
 using System.Buffers.Binary;
 using Akka.Actor;
 using Akka.Event;
+using KvStore.Backups.Full;
 using KvStore.Core.Binary;
 using KvStore.Core.Causality;
 using KvStore.Core.Counting;
@@ -9,7 +10,6 @@ using KvStore.Core.Health;
 using KvStore.Core.Identity;
 using KvStore.Core.Replication;
 using KvStore.Data;
-using KvStore.Data.Backups;
 using KvStore.Node.Actors;
 using KvStore.Node.Memory;
 using KvStore.Node.Settings;

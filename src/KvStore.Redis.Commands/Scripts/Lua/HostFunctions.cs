@@ -1,10 +1,10 @@
 using System.Runtime.ExceptionServices;
 using System.Runtime.InteropServices;
 using System.Text;
-using KvStore.Commands.Numbers;
-using static KvStore.Commands.Scripts.Lua.LuaApi;
+using KvStore.Redis.Commands.Numbers;
+using static KvStore.Redis.Commands.Scripts.Lua.LuaApi;
 
-namespace KvStore.Commands.Scripts.Lua;
+namespace KvStore.Redis.Commands.Scripts.Lua;
 
 /// <summary>
 /// The .NET functions that the Lua libraries call. Scripts cannot reach them. None raises a Lua error or lets an exception into

@@ -1,7 +1,7 @@
 using System.Text;
 using System.Text.RegularExpressions;
 
-namespace KvStore.Commands.Scripts.Lua;
+namespace KvStore.Redis.Commands.Scripts.Lua;
 
 /// <summary>
 /// Adapts Redis's Lua 5.1 scripts to the Lua 5.4 library. Rewrites a script token by token, preserving line numbers, so that

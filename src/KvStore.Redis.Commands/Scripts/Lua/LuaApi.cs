@@ -1,6 +1,6 @@
 using System.Runtime.InteropServices;
 
-namespace KvStore.Commands.Scripts.Lua;
+namespace KvStore.Redis.Commands.Scripts.Lua;
 
 /// <summary>
 /// The functions of Lua's C library that are safe to call from .NET. Lua raises errors with longjmp, which must never cross a

@@ -1,6 +1,6 @@
 using System.Runtime.InteropServices;
 
-namespace KvStore.Commands.Scripts.Lua;
+namespace KvStore.Redis.Commands.Scripts.Lua;
 
 /// <summary>
 /// Meters the steps and memory of one VM, and stops its script at a limit. It lives in native memory, where Lua's allocator and

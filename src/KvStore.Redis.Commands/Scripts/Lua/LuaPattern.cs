@@ -1,8 +1,8 @@
 using System.Buffers;
 using System.Text;
-using static KvStore.Commands.Scripts.Lua.LuaApi;
+using static KvStore.Redis.Commands.Scripts.Lua.LuaApi;
 
-namespace KvStore.Commands.Scripts.Lua;
+namespace KvStore.Redis.Commands.Scripts.Lua;
 
 /// <summary>
 /// A metered search for a Lua 5.1 pattern. Lua's own matcher cannot be interrupted, and a short pattern can keep it busy for

@@ -2,9 +2,9 @@ using System.Globalization;
 using System.Resources;
 using System.Runtime.InteropServices;
 using System.Text;
-using static KvStore.Commands.Scripts.Lua.LuaApi;
+using static KvStore.Redis.Commands.Scripts.Lua.LuaApi;
 
-namespace KvStore.Commands.Scripts.Lua;
+namespace KvStore.Redis.Commands.Scripts.Lua;
 
 /// <summary>
 /// A sandboxed Lua state and its compiled scripts. Used by one thread at a time, through <see cref="LuaVmPool"/>.
@@ -22,7 +22,7 @@ internal sealed unsafe class LuaVm : IDisposable
 
     private static readonly string[] Libraries =
         ["shared", "base", "string", "table", "math", "bit", "struct", "cjson", "cmsgpack", "redis", "run"];
-    private static readonly ResourceManager Sources = new("KvStore.Commands.Scripts.Libraries", typeof(LuaVm).Assembly);
+    private static readonly ResourceManager Sources = new("KvStore.Redis.Commands.Scripts.Libraries", typeof(LuaVm).Assembly);
 
     private readonly Dictionary<ReadOnlyMemory<byte>, (int Position, byte[] Digest)> _compiled = new(BytesComparer.Instance);
     private readonly LuaMeter* _meter = (LuaMeter*)NativeMemory.AllocZeroed((nuint)sizeof(LuaMeter));

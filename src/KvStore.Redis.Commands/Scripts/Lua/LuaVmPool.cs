@@ -1,7 +1,7 @@
 using System.Collections.Concurrent;
 using System.Runtime.InteropServices;
 
-namespace KvStore.Commands.Scripts.Lua;
+namespace KvStore.Redis.Commands.Scripts.Lua;
 
 /// <summary>
 /// The process's idle VMs, at most about one per processor. They are pooled because a new one takes milliseconds. Thread-safe.

@@ -1,7 +1,7 @@
 using System.Globalization;
 using System.Text.RegularExpressions;
 
-namespace KvStore.Commands.Scripts.Lua;
+namespace KvStore.Redis.Commands.Scripts.Lua;
 
 /// <summary>
 /// Lua 5.1 accepts a numeric "for" with step 0, and Lua 5.4 raises an error. A loop whose step may be 0 is therefore rewritten as

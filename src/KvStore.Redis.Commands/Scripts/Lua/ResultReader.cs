@@ -1,8 +1,8 @@
 using System.Text;
-using KvStore.Commands.Objects;
-using static KvStore.Commands.Scripts.Lua.LuaApi;
+using KvStore.Redis.Commands.Objects;
+using static KvStore.Redis.Commands.Scripts.Lua.LuaApi;
 
-namespace KvStore.Commands.Scripts.Lua;
+namespace KvStore.Redis.Commands.Scripts.Lua;
 
 /// <summary>
 /// Converts one script result to a reply by Redis's rules. A result that is too large or too deep stops the script.

@@ -1,7 +1,6 @@
-using KvStore.Cli.Exports;
 using KvStore.Core.Identity;
 
-namespace KvStore.Cli.SqlJournals;
+namespace KvStore.Cli.Transfer.Journals;
 
 public sealed class ExportOrderSpec
 {

@@ -1,8 +1,7 @@
 using System.Text;
-using KvStore.Cli.Exports;
 using KvStore.Core.Journals;
 
-namespace KvStore.Cli.SqlJournals;
+namespace KvStore.Cli.Transfer.Journals;
 
 public sealed class JournalFilesSpec : IDisposable
 {

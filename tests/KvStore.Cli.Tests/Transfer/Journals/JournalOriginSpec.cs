@@ -1,10 +1,10 @@
+using KvStore.Backups.Full;
 using KvStore.Cli.Backups;
 using KvStore.Core.Calls;
 using KvStore.Core.Identity;
 using KvStore.Core.Journals;
-using KvStore.Data.Backups;
 
-namespace KvStore.Cli.SqlJournals;
+namespace KvStore.Cli.Transfer.Journals;
 
 /// <summary>The marker of a journal counts only for the source from which the journal has come.</summary>
 [Collection(nameof(JsonOutputSpec))]

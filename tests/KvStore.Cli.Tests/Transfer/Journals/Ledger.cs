@@ -2,7 +2,7 @@ using Akka.Actor;
 using Akka.Persistence;
 using Akka.Persistence.Journal;
 
-namespace KvStore.Cli.SqlJournals;
+namespace KvStore.Cli.Transfer.Journals;
 
 /// <summary>A persistent actor whose state is the text of all its entries.</summary>
 internal sealed class Ledger : ReceivePersistentActor

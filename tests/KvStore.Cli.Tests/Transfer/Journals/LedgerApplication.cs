@@ -7,7 +7,7 @@ using Akka.Streams.Dsl;
 using KvStore.Persistence;
 using KvStore.Persistence.Query;
 
-namespace KvStore.Cli.SqlJournals;
+namespace KvStore.Cli.Transfer.Journals;
 
 /// <summary>An application of ledgers and a projection. It checks both against a model that outlives restarts.</summary>
 internal sealed class LedgerApplication : IAsyncDisposable

@@ -1,14 +1,13 @@
 using System.Text.Json;
 using Akka.Persistence.Journal;
 using KvStore.Cli.Accounts;
-using KvStore.Cli.Exports;
 using KvStore.Cli.Output;
 using KvStore.Client;
 using KvStore.Core.Identity;
 using KvStore.TestSupport.Processes;
 using Npgsql;
 
-namespace KvStore.Cli.SqlJournals;
+namespace KvStore.Cli.Transfer.Journals;
 
 /// <summary>Moves journals between Akka.Persistence.Sql on a real PostgreSQL and a node. Each test has a database.</summary>
 [Trait("Run", "Release")]

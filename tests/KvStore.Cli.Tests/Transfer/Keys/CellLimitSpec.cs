@@ -1,6 +1,6 @@
-using KvStore.Cli.Rows;
+using KvStore.Cli.Transfer.Formats;
 
-namespace KvStore.Cli.Exports;
+namespace KvStore.Cli.Transfer.Keys;
 
 public sealed class CellLimitSpec
 {

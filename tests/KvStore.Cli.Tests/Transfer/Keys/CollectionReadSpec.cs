@@ -1,14 +1,13 @@
 using KvStore.Cli.Backups;
-using KvStore.Cli.Commands;
 using KvStore.Cli.Nodes;
 using KvStore.Cli.Output;
 using KvStore.Client;
-using KvStore.Commands.Calls;
 using KvStore.Core.Identity;
 using KvStore.Core.Placement;
 using KvStore.Data;
+using KvStore.Redis.Commands.Calls;
 
-namespace KvStore.Cli.Exports;
+namespace KvStore.Cli.Transfer.Keys;
 
 /// <summary>A client changes a collection on a real node, between the first two pages of an export.</summary>
 [Collection(nameof(JsonOutputSpec))]

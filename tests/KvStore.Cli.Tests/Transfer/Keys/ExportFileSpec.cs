@@ -1,8 +1,8 @@
-using KvStore.Cli.Rows;
+using KvStore.Cli.Transfer.Formats;
 using KvStore.Core.Objects;
-using static KvStore.Cli.Exports.TestRows;
+using static KvStore.Cli.Transfer.Keys.TestRows;
 
-namespace KvStore.Cli.Exports;
+namespace KvStore.Cli.Transfer.Keys;
 
 /// <summary>An export file is either complete or absent, and replaces another file only on request.</summary>
 public sealed class ExportFileSpec : IDisposable

@@ -1,6 +1,6 @@
-using KvStore.Cli.Exports;
+using KvStore.Cli.Transfer.Keys;
 
-namespace KvStore.Cli.Tests.Exports;
+namespace KvStore.Cli.Tests.Transfer.Keys;
 
 public sealed class FileKindsSpec : IDisposable
 {

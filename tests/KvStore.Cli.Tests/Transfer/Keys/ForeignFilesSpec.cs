@@ -1,8 +1,8 @@
-using KvStore.Cli.Rows;
+using KvStore.Cli.Transfer.Formats;
 using KvStore.Parsers;
-using static KvStore.Cli.Exports.TestRows;
+using static KvStore.Cli.Transfer.Keys.TestRows;
 
-namespace KvStore.Cli.Exports;
+namespace KvStore.Cli.Transfer.Keys;
 
 /// <summary>Files as people, spreadsheets and other programs save them.</summary>
 public sealed class ForeignFilesSpec

@@ -1,10 +1,10 @@
 using KvStore.Cli.Output;
-using KvStore.Cli.Rows;
+using KvStore.Cli.Transfer.Formats;
 using KvStore.Core.Calls;
 using KvStore.Core.Identity;
 using KvStore.Core.Placement;
 
-namespace KvStore.Cli.Exports;
+namespace KvStore.Cli.Transfer.Keys;
 
 /// <summary>An import accepts whatever a cluster can hold, and so whatever an export can contain.</summary>
 public sealed class ImportLimitsSpec

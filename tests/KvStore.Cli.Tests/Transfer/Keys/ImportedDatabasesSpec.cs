@@ -1,8 +1,8 @@
-using KvStore.Cli.Rows;
+using KvStore.Cli.Transfer.Formats;
 using KvStore.Core.Identity;
-using static KvStore.Cli.Exports.TestRows;
+using static KvStore.Cli.Transfer.Keys.TestRows;
 
-namespace KvStore.Cli.Exports;
+namespace KvStore.Cli.Transfer.Keys;
 
 /// <summary>The same name in two databases is two keys.</summary>
 public sealed class ImportedDatabasesSpec

@@ -1,9 +1,9 @@
 using KvStore.Cli.Backups;
 using KvStore.Cli.Nodes;
-using KvStore.Commands.Transactions;
 using KvStore.Core.Identity;
+using KvStore.Redis.Commands.Transactions;
 
-namespace KvStore.Cli.Exports;
+namespace KvStore.Cli.Transfer.Keys;
 
 [Collection(nameof(JsonOutputSpec))]
 public sealed class ImportedVersionsSpec

@@ -1,9 +1,9 @@
 using System.Text;
 using KvStore.Core.Objects;
 using KvStore.Parsers;
-using static KvStore.Cli.Exports.TestRows;
+using static KvStore.Cli.Transfer.Keys.TestRows;
 
-namespace KvStore.Cli.Exports;
+namespace KvStore.Cli.Transfer.Keys;
 
 /// <summary>JSON in the forms that Redis dump tools write.</summary>
 public sealed class JsonDumpsSpec

@@ -1,10 +1,10 @@
 using System.Text;
 using KvStore.Cli.Backups;
 using KvStore.Cli.Nodes;
-using KvStore.Cli.Rows;
+using KvStore.Cli.Transfer.Formats;
 using KvStore.Core.Identity;
 
-namespace KvStore.Cli.Exports;
+namespace KvStore.Cli.Transfer.Keys;
 
 /// <summary>An import with --keep-existing decides and writes in one step.</summary>
 [Collection(nameof(JsonOutputSpec))]

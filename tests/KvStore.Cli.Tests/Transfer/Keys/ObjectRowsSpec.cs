@@ -1,12 +1,12 @@
 using KvStore.Cli.Output;
-using KvStore.Cli.Rows;
+using KvStore.Cli.Transfer.Formats;
 using KvStore.Core.Buckets;
 using KvStore.Core.Calls;
 using KvStore.Core.Objects;
 using KvStore.Parsers;
-using static KvStore.Cli.Exports.TestRows;
+using static KvStore.Cli.Transfer.Keys.TestRows;
 
-namespace KvStore.Cli.Exports;
+namespace KvStore.Cli.Transfer.Keys;
 
 /// <summary>Hashes, lists, sets and sorted sets in files.</summary>
 public sealed class ObjectRowsSpec

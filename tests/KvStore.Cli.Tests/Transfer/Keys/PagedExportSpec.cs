@@ -1,11 +1,10 @@
 using KvStore.Cli.Backups;
-using KvStore.Cli.Commands;
 using KvStore.Cli.Nodes;
 using KvStore.Cli.Output;
-using KvStore.Cli.Rows;
+using KvStore.Cli.Transfer.Formats;
 using KvStore.Core.Identity;
 
-namespace KvStore.Cli.Exports;
+namespace KvStore.Cli.Transfer.Keys;
 
 [Collection(nameof(JsonOutputSpec))]
 public sealed class PagedExportSpec : IAsyncLifetime

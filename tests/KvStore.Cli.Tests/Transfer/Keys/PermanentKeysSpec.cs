@@ -1,6 +1,6 @@
 using KvStore.Cli.Backups;
 
-namespace KvStore.Cli.Exports;
+namespace KvStore.Cli.Transfer.Keys;
 
 /// <summary>A key without an expiry stays so when it is copied back into a bucket with a default time to live.</summary>
 [Collection(nameof(JsonOutputSpec))]

@@ -1,12 +1,12 @@
 using System.Text;
-using KvStore.Cli.Rows;
+using KvStore.Cli.Transfer.Formats;
 using KvStore.Core.Calls;
 using KvStore.Core.Objects;
 using KvStore.Parsers;
 using KvStore.RedisDumps;
-using static KvStore.Cli.Exports.TestRows;
+using static KvStore.Cli.Transfer.Keys.TestRows;
 
-namespace KvStore.Cli.Exports;
+namespace KvStore.Cli.Transfer.Keys;
 
 /// <summary>Tests what the import of an RDB file writes to a cluster.</summary>
 public sealed class RdbImportSpec

@@ -1,4 +1,4 @@
-namespace KvStore.Cli.Exports;
+namespace KvStore.Cli.Transfer.Keys;
 
 public sealed class RecordSorterSpec
 {

@@ -1,10 +1,10 @@
 using System.Text;
-using KvStore.Cli.Rows;
+using KvStore.Cli.Transfer.Formats;
 using KvStore.Parsers;
 using Microsoft.VisualBasic.FileIO;
-using static KvStore.Cli.Exports.TestRows;
+using static KvStore.Cli.Transfer.Keys.TestRows;
 
-namespace KvStore.Cli.Exports;
+namespace KvStore.Cli.Transfer.Keys;
 
 /// <summary>Exported rows are read back unchanged, also after passing through a spreadsheet.</summary>
 public sealed class RoundTripProperties

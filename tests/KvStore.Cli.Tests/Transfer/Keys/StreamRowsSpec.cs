@@ -1,8 +1,8 @@
 using KvStore.Core.Objects;
-using static KvStore.Cli.Exports.TestRows;
-using StreamContent = KvStore.Commands.Streams.StreamContent;
+using static KvStore.Cli.Transfer.Keys.TestRows;
+using StreamContent = KvStore.Redis.Commands.Streams.StreamContent;
 
-namespace KvStore.Cli.Exports;
+namespace KvStore.Cli.Transfer.Keys;
 
 /// <summary>Tests the import of streams and of fields with expiries from text files.</summary>
 public sealed class StreamRowsSpec

@@ -1,8 +1,8 @@
 using KvStore.Cli.Output;
-using KvStore.Cli.Rows;
+using KvStore.Cli.Transfer.Formats;
 using KvStore.Core.Buckets;
 
-namespace KvStore.Cli.Exports;
+namespace KvStore.Cli.Transfer.Keys;
 
 /// <summary>A checked import into a cluster with the default bucket and the databases 1 to 15.</summary>
 internal sealed class TestImport

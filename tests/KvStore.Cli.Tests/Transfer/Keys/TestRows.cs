@@ -1,13 +1,13 @@
 using System.Buffers;
 using System.Text;
-using KvStore.Cli.Rows;
-using KvStore.Commands.Arrays;
-using KvStore.Commands.Dumps;
-using KvStore.Commands.Streams;
+using KvStore.Cli.Transfer.Formats;
 using KvStore.Core.Identity;
 using KvStore.Core.Objects;
+using KvStore.Redis.Commands.Arrays;
+using KvStore.Redis.Commands.Dumps;
+using KvStore.Redis.Commands.Streams;
 
-namespace KvStore.Cli.Exports;
+namespace KvStore.Cli.Transfer.Keys;
 
 /// <summary>Makes rows, writes them and reads them.</summary>
 internal static class TestRows

@@ -1,7 +1,6 @@
 using System.Text;
-using KvStore.Cli.Rows;
 
-namespace KvStore.Cli.Exports;
+namespace KvStore.Cli.Transfer.Keys;
 
 /// <summary>The same text in UTF-16 is read without the shortcuts for UTF-8, and must give the same rows and findings.</summary>
 public sealed class Utf8RowReaderSpec

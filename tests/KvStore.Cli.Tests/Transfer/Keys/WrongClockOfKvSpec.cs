@@ -1,7 +1,7 @@
+using KvStore.Backups.Full;
 using KvStore.Cli.Backups;
-using KvStore.Data.Backups;
 
-namespace KvStore.Cli.Exports;
+namespace KvStore.Cli.Transfer.Keys;
 
 /// <summary>kv on a machine whose clock differs from the node's by ten hours. The test moves the clock of the node.</summary>
 [Collection(nameof(JsonOutputSpec))]

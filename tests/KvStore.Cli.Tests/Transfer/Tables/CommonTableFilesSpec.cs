@@ -1,8 +1,8 @@
 using System.Text;
 using System.Text.Json;
-using KvStore.Cli.Rows;
+using KvStore.Cli.Transfer.Formats;
 
-namespace KvStore.Cli.TableFiles;
+namespace KvStore.Cli.Transfer.Tables;
 
 /// <summary>Reads batch-write requests, Workbench models, plain JSON and CSV. These tests need no cluster.</summary>
 public sealed class CommonTableFilesSpec

@@ -1,13 +1,13 @@
 using System.Text;
 using System.Text.Json;
 using KvStore.Cli.Accounts;
-using KvStore.Cli.Exports;
 using KvStore.Cli.Nodes;
 using KvStore.Cli.Output;
-using KvStore.Cli.Rows;
-using KvStore.Tables.Definitions;
+using KvStore.Cli.Transfer.Formats;
+using KvStore.Cli.Transfer.Keys;
+using KvStore.DynamoDb.Tables.Definitions;
 
-namespace KvStore.Cli.TableFiles;
+namespace KvStore.Cli.Transfer.Tables;
 
 /// <summary>Runs kv import and kv export on tables against a node in this process, whose DynamoDB port is off.</summary>
 [Collection(nameof(JsonOutputSpec))]

@@ -1,11 +1,11 @@
 using System.IO.Compression;
 using System.Text;
 using System.Text.Json;
-using KvStore.Cli.Rows;
-using KvStore.Tables.Definitions;
-using KvStore.Tables.Values;
+using KvStore.Cli.Transfer.Formats;
+using KvStore.DynamoDb.Tables.Definitions;
+using KvStore.DynamoDb.Tables.Values;
 
-namespace KvStore.Cli.TableFiles;
+namespace KvStore.Cli.Transfer.Tables;
 
 /// <summary>Reads the forms in which people have DynamoDB's items. These tests need no cluster.</summary>
 public sealed class TableFilesSpec

@@ -1,14 +1,14 @@
 using Akka.Actor;
-using KvStore.Commands;
-using KvStore.Commands.Codecs;
-using KvStore.Commands.Transactions;
 using KvStore.Core.Identity;
 using KvStore.Core.Transactions;
-using KvStore.Listeners.Tests.Resp.Commands;
+using KvStore.Listeners.Tests.Redis.Commands;
 using KvStore.Node.Calls;
+using KvStore.Redis.Commands;
+using KvStore.Redis.Commands.Codecs;
+using KvStore.Redis.Commands.Transactions;
 using KvStore.Wire;
 
-namespace KvStore.Listeners.Tests.Resp.Announcements;
+namespace KvStore.Listeners.Tests.Redis.Announcements;
 
 /// <summary>
 /// Sends a part's commit from the thread that delivers the reply to its prepare, as if that thread were preempted meanwhile.

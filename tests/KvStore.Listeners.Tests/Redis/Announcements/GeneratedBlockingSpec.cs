@@ -1,4 +1,4 @@
-namespace KvStore.Listeners.Tests.Resp.Announcements;
+namespace KvStore.Listeners.Tests.Redis.Announcements;
 
 /// <summary>
 /// The same generated commands from several clients to a real redis-server and to a node. After each step the same clients must

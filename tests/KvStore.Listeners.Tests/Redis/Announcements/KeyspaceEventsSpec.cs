@@ -1,6 +1,6 @@
-using KvStore.Listeners.Tests.Resp.Commands;
+using KvStore.Listeners.Tests.Redis.Commands;
 
-namespace KvStore.Listeners.Tests.Resp.Announcements;
+namespace KvStore.Listeners.Tests.Redis.Announcements;
 
 /// <summary>Compares the keyspace events of a node with those of a real redis-server.</summary>
 public sealed class KeyspaceEventsSpec(RespNode node) : IClassFixture<RespNode>

@@ -1,6 +1,6 @@
-using KvStore.Listeners.Tests.Resp.Commands;
+using KvStore.Listeners.Tests.Redis.Commands;
 
-namespace KvStore.Listeners.Tests.Resp.Announcements;
+namespace KvStore.Listeners.Tests.Redis.Announcements;
 
 /// <summary>Sends commands as lines of words, and returns replies in the short form of <see cref="ReplyTree"/>.</summary>
 internal static class RedisLines

@@ -1,4 +1,4 @@
-namespace KvStore.Listeners.Tests.Resp.Announcements;
+namespace KvStore.Listeners.Tests.Redis.Announcements;
 
 /// <summary>CLIENT TRACKING, beside a real redis-server where the two promise the same.</summary>
 public sealed class TrackingSpec(RespNode node) : IClassFixture<RespNode>

@@ -1,4 +1,4 @@
-namespace KvStore.Listeners.Tests.Resp.Commands;
+namespace KvStore.Listeners.Tests.Redis.Commands;
 
 /// <summary>Tests scripts and commands that combine keys of different partitions, over real connections to a full node.</summary>
 public sealed class AnyKeysSpec(RespNode node) : IClassFixture<RespNode>

@@ -2,13 +2,14 @@ using System.Text;
 using Akka.Actor;
 using Akka.Configuration;
 using KvStore.Core.Identity;
-using KvStore.Listeners.Keys;
-using KvStore.Listeners.Resp;
-using KvStore.Listeners.Resp.Slots;
 using KvStore.Node.Membership;
 using KvStore.Node.Settings;
+using KvStore.Ports;
+using KvStore.Ports.Keys;
+using KvStore.Redis.Server;
+using KvStore.Redis.Server.Slots;
 
-namespace KvStore.Listeners.Tests.Resp.Commands;
+namespace KvStore.Listeners.Tests.Redis.Commands;
 
 /// <summary>Tests the commands that clients send on connecting to identify the server. They depend on the replies.</summary>
 public sealed class ConnectingSpec : IDisposable

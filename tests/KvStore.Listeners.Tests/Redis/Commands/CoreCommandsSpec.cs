@@ -1,6 +1,6 @@
-using KvStore.Listeners.Tests.Resp.Announcements;
+using KvStore.Listeners.Tests.Redis.Announcements;
 
-namespace KvStore.Listeners.Tests.Resp.Commands;
+namespace KvStore.Listeners.Tests.Redis.Commands;
 
 /// <summary>Compares the set of commands, the beginnings of errors, and transfers between databases with redis-server.</summary>
 [Trait("Run", "Release")]

@@ -9,17 +9,18 @@ using KvStore.Core.Coordination;
 using KvStore.Core.Counting;
 using KvStore.Core.Identity;
 using KvStore.Core.Placement;
-using KvStore.Listeners.Http;
-using KvStore.Listeners.Keys;
-using KvStore.Listeners.Resp;
-using KvStore.Listeners.Runtime;
+using KvStore.Http.Api;
 using KvStore.Node;
 using KvStore.Node.Counting;
+using KvStore.Ports;
+using KvStore.Ports.Keys;
+using KvStore.Ports.Runtime;
+using KvStore.Redis.Server;
 using KvStore.Wire;
 using Microsoft.AspNetCore.Http;
 using Microsoft.Extensions.Time.Testing;
 
-namespace KvStore.Listeners.Tests.Resp.Commands;
+namespace KvStore.Listeners.Tests.Redis.Commands;
 
 /// <summary>Tests DBSIZE, INFO and the bucket list, with a real node and with a coordinator that the test plays.</summary>
 public sealed class CountingSpec() : ActorSpec(TestNodes.ConfigOf(TestNodes.Alone)), IAsyncLifetime

@@ -4,7 +4,7 @@ using KvStore.Core.Coordination;
 using KvStore.Core.Identity;
 using KvStore.Wire;
 
-namespace KvStore.Listeners.Tests.Resp.Commands;
+namespace KvStore.Listeners.Tests.Redis.Commands;
 
 /// <summary>
 /// Which writes get a bucket's default time to live. Each case runs as single commands, as a transaction, and as a script that

@@ -1,7 +1,7 @@
 using KvStore.Core.Identity;
 using KvStore.Wire;
 
-namespace KvStore.Listeners.Tests.Resp.Commands;
+namespace KvStore.Listeners.Tests.Redis.Commands;
 
 /// <summary>An old .NET client must not receive a state that it cannot decode.</summary>
 public sealed class EarlierClientsSpec(RespNode node) : IClassFixture<RespNode>

@@ -1,4 +1,4 @@
-namespace KvStore.Listeners.Tests.Resp.Commands;
+namespace KvStore.Listeners.Tests.Redis.Commands;
 
 /// <summary>The same generated commands on arrays to a real redis-server and to a node.</summary>
 [Trait("Run", "Release")]

@@ -1,6 +1,6 @@
 using System.Globalization;
 
-namespace KvStore.Listeners.Tests.Resp.Commands;
+namespace KvStore.Listeners.Tests.Redis.Commands;
 
 /// <summary>
 /// The same generated commands on streams to a real redis-server and to a node: alone, in transactions and in scripts.

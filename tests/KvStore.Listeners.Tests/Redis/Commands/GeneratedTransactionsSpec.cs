@@ -1,4 +1,4 @@
-namespace KvStore.Listeners.Tests.Resp.Commands;
+namespace KvStore.Listeners.Tests.Redis.Commands;
 
 /// <summary>
 /// Sends the same generated transactions, valid and invalid, to a real redis-server and to a node. The replies must be

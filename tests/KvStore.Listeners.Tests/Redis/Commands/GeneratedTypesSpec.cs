@@ -1,4 +1,4 @@
-namespace KvStore.Listeners.Tests.Resp.Commands;
+namespace KvStore.Listeners.Tests.Redis.Commands;
 
 /// <summary>
 /// The same generated commands on every type to a real redis-server and to a node: alone, in transactions and in scripts.

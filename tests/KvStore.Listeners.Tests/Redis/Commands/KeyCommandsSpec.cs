@@ -5,10 +5,11 @@ using Akka.Actor;
 using KvStore.Core.Buckets;
 using KvStore.Core.Coordination;
 using KvStore.Core.Identity;
-using KvStore.Listeners.Keys;
-using KvStore.Listeners.Resp;
+using KvStore.Ports;
+using KvStore.Ports.Keys;
+using KvStore.Redis.Server;
 
-namespace KvStore.Listeners.Tests.Resp.Commands;
+namespace KvStore.Listeners.Tests.Redis.Commands;
 
 /// <summary>Tests key commands on a real node: each command's effect is visible to the next, in every kind of bucket.</summary>
 public sealed class KeyCommandsSpec : IAsyncLifetime, IDisposable

@@ -1,6 +1,6 @@
-using KvStore.Listeners.Tests.Resp.Announcements;
+using KvStore.Listeners.Tests.Redis.Announcements;
 
-namespace KvStore.Listeners.Tests.Resp.Commands;
+namespace KvStore.Listeners.Tests.Redis.Commands;
 
 /// <summary>Tests databases and the commands on all their keys, over a real connection to a full node.</summary>
 public sealed class KeySpaceSpec : IClassFixture<RespNode>, IDisposable

@@ -1,19 +1,18 @@
 using System.Buffers;
 using System.Text;
 using Akka.Actor;
-using KvStore.Commands;
-using KvStore.Commands.Codecs;
 using KvStore.Core.Calls;
 using KvStore.Core.Causality;
 using KvStore.Core.Coordination;
 using KvStore.Core.Identity;
 using KvStore.Core.Placement;
-using KvStore.Listeners.Keys;
-using KvStore.Listeners.Resp;
 using KvStore.Node.Settings;
+using KvStore.Ports;
+using KvStore.Ports.Keys;
+using KvStore.Redis.Server;
 using KvStore.Wire;
 
-namespace KvStore.Listeners.Tests.Resp.Commands;
+namespace KvStore.Listeners.Tests.Redis.Commands;
 
 /// <summary>
 /// Commands on many keys read only as many at a time as fit in memory. The test's coordinator returns the same value for every

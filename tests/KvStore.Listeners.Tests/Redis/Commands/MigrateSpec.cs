@@ -1,7 +1,7 @@
 using System.Text;
 using KvStore.RedisDumps;
 
-namespace KvStore.Listeners.Tests.Resp.Commands;
+namespace KvStore.Listeners.Tests.Redis.Commands;
 
 /// <summary>Tests the commands that MIGRATE sends, over a real connection to a full node.</summary>
 public sealed class MigrateSpec(RespNode node) : IClassFixture<RespNode>, IDisposable

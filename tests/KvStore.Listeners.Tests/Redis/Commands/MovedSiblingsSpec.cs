@@ -4,7 +4,7 @@ using KvStore.Core.Coordination;
 using KvStore.Core.Identity;
 using KvStore.Wire;
 
-namespace KvStore.Listeners.Tests.Resp.Commands;
+namespace KvStore.Listeners.Tests.Redis.Commands;
 
 /// <summary>Tests that the commands which move or copy a key take all of its siblings along.</summary>
 public sealed partial class MovedSiblingsSpec(RespNode node) : IClassFixture<RespNode>, IDisposable

@@ -1,8 +1,8 @@
 using System.Text.RegularExpressions;
-using KvStore.Commands;
-using KvStore.Listeners.Resp;
+using KvStore.Redis.Commands;
+using KvStore.Redis.Server;
 
-namespace KvStore.Listeners.Tests.Resp.Commands;
+namespace KvStore.Listeners.Tests.Redis.Commands;
 
 /// <summary>SLOWLOG, MONITOR, WAIT and the subcommands of CLIENT, mostly beside a real redis-server.</summary>
 public sealed partial class OperatorCommandsSpec(RespNode node) : IClassFixture<RespNode>

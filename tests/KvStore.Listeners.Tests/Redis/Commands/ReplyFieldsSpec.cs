@@ -1,8 +1,8 @@
 using System.Globalization;
 using System.Text.RegularExpressions;
-using KvStore.Listeners.Tests.Resp.Announcements;
+using KvStore.Listeners.Tests.Redis.Announcements;
 
-namespace KvStore.Listeners.Tests.Resp.Commands;
+namespace KvStore.Listeners.Tests.Redis.Commands;
 
 /// <summary>Replies that clients parse have the fields of a real redis-server, with values of the same types.</summary>
 [Trait("Run", "Release")]

@@ -1,6 +1,6 @@
 using System.Globalization;
 
-namespace KvStore.Listeners.Tests.Resp.Commands;
+namespace KvStore.Listeners.Tests.Redis.Commands;
 
 /// <summary>A parsed RESP2 or RESP3 reply.</summary>
 /// <param name="Type">The first byte.</param>

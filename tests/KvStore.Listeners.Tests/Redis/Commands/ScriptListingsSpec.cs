@@ -1,4 +1,4 @@
-namespace KvStore.Listeners.Tests.Resp.Commands;
+namespace KvStore.Listeners.Tests.Redis.Commands;
 
 /// <summary>Scripts call KEYS and SCAN.</summary>
 public sealed class ScriptListingsSpec(RespNode node) : IClassFixture<RespNode>

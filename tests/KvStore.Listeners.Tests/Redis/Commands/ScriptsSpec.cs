@@ -1,10 +1,10 @@
 using System.Text;
-using KvStore.Commands;
-using KvStore.Commands.Scripts;
 using KvStore.Core.Buckets;
 using KvStore.Core.Identity;
+using KvStore.Redis.Commands;
+using KvStore.Redis.Commands.Scripts;
 
-namespace KvStore.Listeners.Tests.Resp.Commands;
+namespace KvStore.Listeners.Tests.Redis.Commands;
 
 /// <summary>Tests scripts and functions, over real connections to a full node.</summary>
 public sealed class ScriptsSpec(RespNode node) : IClassFixture<RespNode>, IDisposable

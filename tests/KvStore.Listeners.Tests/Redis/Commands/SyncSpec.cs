@@ -1,7 +1,7 @@
 using System.Diagnostics;
 using KvStore.TestSupport.Processes;
 
-namespace KvStore.Listeners.Tests.Resp.Commands;
+namespace KvStore.Listeners.Tests.Redis.Commands;
 
 /// <summary>A real redis-cli fetches an RDB file from a node, and a real redis-server loads it.</summary>
 public sealed class SyncSpec(RespNode node) : IClassFixture<RespNode>, IDisposable

@@ -1,7 +1,7 @@
 using System.Globalization;
 using KvStore.Core.Calls;
 
-namespace KvStore.Listeners.Tests.Resp.Commands;
+namespace KvStore.Listeners.Tests.Redis.Commands;
 
 /// <summary>Tests transactions and multi-key commands, over real connections to a full node.</summary>
 public sealed class TransactionsSpec(RespNode node) : IClassFixture<RespNode>, IDisposable

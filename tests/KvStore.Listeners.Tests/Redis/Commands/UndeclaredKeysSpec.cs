@@ -1,4 +1,4 @@
-namespace KvStore.Listeners.Tests.Resp.Commands;
+namespace KvStore.Listeners.Tests.Redis.Commands;
 
 /// <summary>Scripts and SORT use keys that they have not declared, as they do in redis-server.</summary>
 public sealed class UndeclaredKeysSpec(RespNode node) : IClassFixture<RespNode>

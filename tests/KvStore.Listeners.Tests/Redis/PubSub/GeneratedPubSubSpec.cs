@@ -1,6 +1,6 @@
-using KvStore.Listeners.Tests.Resp.Commands;
+using KvStore.Listeners.Tests.Redis.Commands;
 
-namespace KvStore.Listeners.Tests.Resp.PubSub;
+namespace KvStore.Listeners.Tests.Redis.PubSub;
 
 /// <summary>
 /// Sends the same generated commands from several clients to a real redis-server and to a node. Each client must receive the same

@@ -1,7 +1,7 @@
 using KvStore.Core.PubSub;
 using KvStore.Node.PubSub;
 
-namespace KvStore.Listeners.Tests.Resp.PubSub;
+namespace KvStore.Listeners.Tests.Redis.PubSub;
 
 public sealed class PatternMatchingSpec
 {

@@ -1,4 +1,4 @@
-namespace KvStore.Listeners.Tests.Resp.PubSub;
+namespace KvStore.Listeners.Tests.Redis.PubSub;
 
 /// <summary>PUBLISH in scripts.</summary>
 public sealed class ScriptPublishingSpec(RespNode node) : IClassFixture<RespNode>

@@ -1,10 +1,10 @@
 using System.Text;
 using KvStore.Core.PubSub;
-using KvStore.Listeners.Resp;
-using KvStore.Listeners.Resp.PubSub;
 using KvStore.Node.PubSub;
+using KvStore.Redis.Server;
+using KvStore.Redis.Server.PubSub;
 
-namespace KvStore.Listeners.Tests.Resp.PubSub;
+namespace KvStore.Listeners.Tests.Redis.PubSub;
 
 /// <summary>The limits of publish/subscribe on one node.</summary>
 public sealed class SubscribersSpec(RespNode node) : IClassFixture<RespNode>

@@ -1,13 +1,13 @@
 using System.Text;
-using KvStore.Commands;
 using KvStore.Core.Buckets;
 using KvStore.Core.Identity;
 using KvStore.Core.Placement;
-using KvStore.Listeners.Resp;
-using KvStore.Listeners.Resp.Commands;
-using KvStore.Listeners.Resp.Slots;
+using KvStore.Redis.Commands;
+using KvStore.Redis.Server;
+using KvStore.Redis.Server.Commands;
+using KvStore.Redis.Server.Slots;
 
-namespace KvStore.Listeners.Tests.Resp.Slots;
+namespace KvStore.Listeners.Tests.Redis.Slots;
 
 /// <summary>Tests a connection to the cluster port of node A. The test controls the ring, reachability and time.</summary>
 public sealed class ClusterPortSpec

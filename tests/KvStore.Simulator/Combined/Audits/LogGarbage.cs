@@ -4,9 +4,9 @@ using KvStore.Core.Identity;
 using KvStore.Core.Rows;
 using KvStore.Core.Strong;
 using KvStore.Data;
+using KvStore.DynamoDb.Tables.Partitions;
 using KvStore.Node;
 using KvStore.Simulator.Objects;
-using KvStore.Tables.Partitions;
 
 namespace KvStore.Simulator.Combined.Audits;
 

@@ -6,10 +6,10 @@ using KvStore.Core.Journals;
 using KvStore.Core.Rows;
 using KvStore.Core.Strong;
 using KvStore.Data;
+using KvStore.DynamoDb.Tables.Partitions;
 using KvStore.Node;
 using KvStore.Node.Hints;
 using KvStore.Simulator.Objects;
-using KvStore.Tables.Partitions;
 
 namespace KvStore.Simulator.Combined.Audits;
 

@@ -1,7 +1,7 @@
+using KvStore.Backups.Full;
+using KvStore.Backups.Restore;
 using KvStore.Core.Identity;
 using KvStore.Data;
-using KvStore.Data.Archives;
-using KvStore.Data.Backups;
 using KvStore.Node;
 using KvStore.Node.Restoring;
 using KvStore.Simulator.Machines;

@@ -1,4 +1,4 @@
-using KvStore.Data.Backups;
+using KvStore.Backups.Full;
 using KvStore.Simulator.Restoring;
 
 namespace KvStore.Simulator.Combined.PhysicalRestores;

@@ -1,7 +1,7 @@
-using KvStore.Cli.Restoring;
+using KvStore.Backups.Full;
+using KvStore.Backups.Restore;
+using KvStore.Cli.Backups.Restore;
 using KvStore.Core.Placement;
-using KvStore.Data.Archives;
-using KvStore.Data.Backups;
 using KvStore.Simulator.Combined.Faults;
 using KvStore.Simulator.Worlds;
 using KvStore.Wire;

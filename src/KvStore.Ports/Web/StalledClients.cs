@@ -1,8 +1,8 @@
-using KvStore.Listeners.Runtime;
 using KvStore.Node.Memory;
+using KvStore.Ports.Runtime;
 using Microsoft.AspNetCore.Http;
 
-namespace KvStore.Listeners.Http;
+namespace KvStore.Ports.Web;
 
 /// <summary>Disconnects an HTTP client that neither sends nor reads while other requests need its memory.</summary>
 internal static class StalledClients
