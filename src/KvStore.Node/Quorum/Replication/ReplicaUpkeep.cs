@@ -97,7 +97,7 @@ internal sealed class ReplicaUpkeep(ReplicaContext context, ReplicaComponents pa
             case HandoffMessages.FindImage m: parts.Images.Find(m, from); break;
             case HandoffMessages.Vacate m: OnVacate(m, from); break;
             case HandoffMessages.DropKeys m when parts.Lifecycle.IsOpen: parts.Vacancy.Drop(m); break;
-            case HandoffMessages.InstallImage m when parts.Lifecycle.IsOpen: parts.Vacancy.Install(m, sender); break;
+            case HandoffMessages.InstallImage m: parts.Vacancy.Install(m, sender); break;
             case HandoffMessages.Fill m: WhenOpen(() => parts.Fill.Fill(m, sender)); break;
         }
     }

@@ -61,7 +61,9 @@ internal sealed class ReplicaVacancy(ReplicaContext context, ReplicaComponents p
     /// <summary>The mark keeps the restarted replica closed until the job has ended, and after a crash.</summary>
     public void Install(HandoffMessages.InstallImage request, IActorRef requester)
     {
-        var mayInstall = MayRemoveKeys(request.Vacancy) && ImageMark.IsAwaited(context.Ring, parts.Partition, request.Epoch);
+        // The healer may have suspended the replica since it was vacated. Without a reply, the move would wait for a timeout.
+        var mayInstall = parts.Lifecycle.IsOpen && MayRemoveKeys(request.Vacancy)
+            && ImageMark.IsAwaited(context.Ring, parts.Partition, request.Epoch);
         if (!mayInstall)
         {
             requester.Tell(new HandoffMessages.ImageFound(IsInstalled: false), ActorRefs.NoSender);
