@@ -72,12 +72,18 @@ public sealed class ObjectEndpointsSpec(HttpNode node) : IClassFixture<HttpNode>
         """);
 
     [Fact]
+    public async Task A_value_does_not_become_the_sibling_of_a_collection()
+    {
+        await Holds("PUT sets/no-sibling?member=a -> 204");
+        await Holds("PUT keys/no-sibling?overwrite=false x -> 409");
+    }
+
+    [Fact]
     public Task Routes_of_another_type_change_nothing_and_those_of_any_type_expire_and_delete() => InEachBucket("""
         PATCH objects/o?ttl=none -> 404
         PUT sets/o?member=a -> 204
         GET keys/o -> 409 "type":"set"
         PUT keys/o x -> 409 Nothing was changed
-        PUT keys/o?overwrite=false x -> 409
         POST keys/o?increment=1 -> 409
         DELETE keys/o -> 409
         GET hashes/o -> 409
