@@ -1,6 +1,6 @@
-using KvStore.Cli.Transfer;
 using KvStore.Cli.Transfer.Formats;
 using KvStore.Cli.Transfer.Keys;
+using KvStore.Cli.Transfer.Loading;
 using KvStore.Client;
 using KvStore.Redis.Commands;
 using KvStore.Redis.Commands.Codecs;
@@ -45,7 +45,7 @@ public sealed class LimitsDocumentSpec
         ("one object in an RDB export, or one stream in any export", "the free space in `TMPDIR`; twice for a stream in RDB",
             "the export stops"),
         ("errors listed", Number(ReadDiagnostics.Most), "the rest of the file is not checked"),
-        ("keys in flight", $"{RequestWindow<int>.MaxRequests}, and about {Bytes(RequestWindow<int>.MaxBytes)}",
+        ("keys in flight", $"{WindowSize.OfKeys.Requests}, and about {Bytes(WindowSize.OfKeys.Weight)}",
             "later keys wait"),
     ]);
 

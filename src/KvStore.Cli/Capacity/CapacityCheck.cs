@@ -6,6 +6,7 @@ using KvStore.Cli.Nodes;
 using KvStore.Cli.Output;
 using KvStore.Cli.Transfer;
 using KvStore.Cli.Transfer.Keys;
+using KvStore.Cli.Transfer.Loading;
 using KvStore.Core.Binary;
 using KvStore.Core.Buckets;
 using KvStore.Core.Identity;

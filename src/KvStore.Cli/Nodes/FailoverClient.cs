@@ -1,4 +1,5 @@
 using System.Text.Json;
+using KvStore.Cli.Transfer.Loading;
 
 namespace KvStore.Cli.Nodes;
 
@@ -6,14 +7,14 @@ namespace KvStore.Cli.Nodes;
 internal sealed class FailoverClient : IDisposable
 {
     private readonly NodeHttpClient[] _endpoints;
-    private readonly TimeSpan _timeout;
+    private readonly RetryPolicy _retries;
     private int _current;
 
     private FailoverClient(NodeHttpClient[] endpoints, JsonElement status, TimeSpan timeout)
     {
         _endpoints = endpoints;
         Status = status;
-        _timeout = timeout;
+        _retries = new RetryPolicy(timeout);
     }
 
     /// <summary>The status of the first node that has responded.</summary>
@@ -30,14 +31,14 @@ internal sealed class FailoverClient : IDisposable
     }
 
     public Task<JsonElement> Insist(Func<NodeHttpClient, Task<JsonElement>> ask, CancellationToken cancelled) =>
-        TimedRetry.Run(() => AskCurrent(ask), outcome => IsTemporary(outcome.Exception), _timeout, cancelled);
+        _retries.While(() => AskCurrent(ask), IsTemporary, cancelled);
 
     public void Dispose()
     {
         foreach (var endpoint in _endpoints) endpoint.Dispose();
     }
 
-    private static bool IsTemporary(Exception? problem) => problem is CliException { ExitCode: not ExitCode.Failed };
+    private static bool IsTemporary(Exception problem) => problem is CliException { ExitCode: not ExitCode.Failed };
 
     private async Task<JsonElement> AskCurrent(Func<NodeHttpClient, Task<JsonElement>> ask)
     {

@@ -2,6 +2,7 @@ using System.CommandLine;
 using System.Text;
 using KvStore.Cli.Transfer.Formats;
 using KvStore.Cli.Transfer.Keys;
+using KvStore.Cli.Transfer.Loading;
 using KvStore.Core.Identity;
 
 namespace KvStore.Cli.Transfer;

@@ -5,6 +5,7 @@ using KvStore.Cli.Nodes;
 using KvStore.Cli.Output;
 using KvStore.Cli.Transfer.Formats;
 using KvStore.Cli.Transfer.Keys;
+using KvStore.Cli.Transfer.Loading;
 using KvStore.Cli.Transfer.Tables;
 using KvStore.Core.Accounts;
 using KvStore.Core.Buckets;

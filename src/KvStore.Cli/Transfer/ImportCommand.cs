@@ -9,6 +9,7 @@ using KvStore.Cli.Output;
 using KvStore.Cli.Transfer.Bulk;
 using KvStore.Cli.Transfer.Formats;
 using KvStore.Cli.Transfer.Keys;
+using KvStore.Cli.Transfer.Loading;
 using KvStore.Cli.Transfer.Tables;
 using KvStore.Core.Accounts;
 using KvStore.Core.Placement;

@@ -2,6 +2,7 @@ using KvStore.Cli.Commands;
 using KvStore.Cli.Output;
 using KvStore.Cli.Transfer.Formats;
 using KvStore.Cli.Transfer.Keys;
+using KvStore.Cli.Transfer.Loading;
 using KvStore.Redis.Commands.Dumps;
 
 namespace KvStore.Cli.Transfer;

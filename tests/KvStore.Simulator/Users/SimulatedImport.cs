@@ -2,6 +2,7 @@ using System.Text;
 using KvStore.Cli.Transfer;
 using KvStore.Cli.Transfer.Formats;
 using KvStore.Cli.Transfer.Keys;
+using KvStore.Cli.Transfer.Loading;
 using KvStore.Core.Identity;
 using KvStore.Simulator.Applications;
 using KvStore.Simulator.Expectations;

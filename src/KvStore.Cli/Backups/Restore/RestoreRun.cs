@@ -3,7 +3,7 @@ using KvStore.Backups.Full;
 using KvStore.Cli.Commands;
 using KvStore.Cli.Nodes;
 using KvStore.Cli.Output;
-using KvStore.Cli.Transfer;
+using KvStore.Cli.Transfer.Loading;
 using KvStore.Core.Buckets;
 using KvStore.Core.Identity;
 using KvStore.Core.Journals;
@@ -285,37 +285,22 @@ internal sealed class RestoreRun(SavedCluster saved, TargetCluster target, Resto
             foreach (var batch in VersionFloors.Batches(ring, name, target.Time))
                 await target.Write(name, batch, context.Cancelled);
         }
-        using var progress = new ProgressLine();
         foreach (var (bucket, journal) in survey.Journals)
         {
             var rows = parts.Where(part => part.Bucket.Name == bucket).SelectMany(backup.SortedRows);
-            await journal.Write(target, Manifest, rows, written =>
-            {
-                if (progress.IsDue) progress.Show($"restoring the journal in bucket {bucket}: {written} of {journal.Rows} rows");
-            }, context.Cancelled);
+            await journal.Write(target, Manifest, rows, context.Cancelled);
         }
         // Replacing an unused journal has emptied its bucket.
         if (request.Replaces && survey.Journals.Count > 0) ring = (await target.Describe(whole: false, context.Cancelled)).Ring;
-        var items = await survey.Tables.Write(target, parts, request.Replaces, written =>
-        {
-            if (progress.IsDue) progress.Show($"restoring tables: {written} of {survey.SizeOf(TableBucket.Name).Keys} items");
-        }, context.Cancelled);
+        var itemCount = survey.SizeOf(TableBucket.Name).Keys;
+        var items = await survey.Tables.Write(target, parts, request.Replaces, itemCount, context.Cancelled);
         var lastCreation = Selection.IsWhole ? await survey.Tables.LastCreationIn(target, context.Cancelled) : 0;
         note = note with { TablesUntil = Math.Max(note.TablesUntil, lastCreation) };
         var sender = new BatchSender(backup, target, Selection, request.Replaces);
         if (items.All > 0) sender.Done[TableBucket.Name] = items;
-        var sinceSaved = Stopwatch.StartNew();
         using var grace = new GracePeriod(context.Cancelled);
-        var unsent = await sender.Send(parts, async reached =>
-        {
-            if (reached.Value > note.Next && (reached.Value >= 4 * note.Next || sinceSaved.Elapsed >= SaveInterval))
-            {
-                await Save(note = note with { Next = reached.Value }, grace.Ended);
-                sinceSaved.Restart();
-            }
-            if (progress.IsDue)
-                progress.Show($"restoring: {sender.Done.Values.Sum(outcomes => outcomes.All)} of {survey.Keys} keys");
-        }, context.Cancelled, grace.Ended);
+        var progress = new ProgressRecord<int>(note.Next, next => Save(note with { Next = next }, grace.Ended), IsMarkerDue);
+        var unsent = await sender.Send(parts, progress, survey.Keys, context.Cancelled, grace.Ended);
         if (unsent is { } next)
         {
             await Save(note with { Next = next.Value, IsExact = !_work.MayUndoDeletes }, grace.Ended);
@@ -324,6 +309,9 @@ internal sealed class RestoreRun(SavedCluster saved, TargetCluster target, Resto
         await Finish(plan, note, ring.Epoch, grace.Ended);
         return sender.Done;
     }
+
+    private static bool IsMarkerDue(int saved, int reached, TimeSpan sinceSaved) =>
+        reached > saved && (reached >= 4 * saved || sinceSaved >= SaveInterval);
 
     private async Task Finish(RestorePlan plan, RestoreMarker note, RingEpoch began, CancellationToken cancelled)
     {

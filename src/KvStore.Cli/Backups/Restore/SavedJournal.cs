@@ -1,4 +1,5 @@
 using KvStore.Backups.Full;
+using KvStore.Cli.Transfer.Loading;
 using KvStore.Core.Buckets;
 using KvStore.Core.Calls;
 using KvStore.Core.Identity;
@@ -17,7 +18,9 @@ namespace KvStore.Cli.Backups.Restore;
 /// <param name="bucket">Its bucket in the cluster.</param>
 internal sealed class SavedJournal(BucketName source, BucketName bucket)
 {
-    private const int BatchRows = 2048, BatchBytes = 1 << 20, InFlight = 4, MaxReservations = 5;
+    private const int MaxReservations = 5;
+
+    private static readonly BatchSize FullBatch = new(Count: 2048, Bytes: 1 << 20);
 
     private readonly JournalRepair _repair = new();
 
@@ -100,8 +103,7 @@ internal sealed class SavedJournal(BucketName source, BucketName bucket)
     }
 
     public async Task Write(
-        TargetCluster target, BackupManifest backup, IEnumerable<(Key PartitionKey, Row Row)> rows, Action<long> progress,
-        CancellationToken cancelled)
+        TargetCluster target, BackupManifest backup, IEnumerable<(Key PartitionKey, Row Row)> rows, CancellationToken cancelled)
     {
         if (!IsWritten || Layout is not { } layout) return;
         var restoring = _resumed ?? (Since: target.Time.ToUnixTimeMilliseconds(), Backup: OriginIn(backup));
@@ -109,16 +111,28 @@ internal sealed class SavedJournal(BucketName source, BucketName bucket)
         var kept = rows.Where(one => _repair.Keep(one.PartitionKey, one.Row, layout))
             .Select(one => (one.PartitionKey, new SortedRow(one.Row.Key, one.Row.Value.ToArray())));
         var indexes = _repair.IndexRows(layout, restoring.Since, IdOf(backup, OriginIn(backup)));
-        var sent = new Queue<Task>();
-        var written = 0L;
-        foreach (var batch in Batches(kept.Concat(indexes).Append((JournalKeys.Slice(0), OriginRow(backup)))))
-        {
-            if (sent.Count == InFlight) await sent.Dequeue();
-            sent.Enqueue(target.Write(batch, cancelled));
-            progress(written += batch.Changes.Count);
-        }
-        await Task.WhenAll(sent);
+        var batches = Batches(kept.Concat(indexes).Append((JournalKeys.Slice(0), OriginRow(backup))));
+        await Load(target, batches, cancelled);
         await Mark(target, layout, replaces: true, cancelled);
+    }
+
+    private async Task Load(TargetCluster target, IEnumerable<WriteRows> batches, CancellationToken cancelled)
+    {
+        var progress = ProgressRecord.InMemory(0L);
+        using var loader = new Loader<long, int>(WindowSize.OfLargeBatches, progress, (written, rows) => written + rows)
+        {
+            Describe = (written, _) => $"restoring the journal in bucket {bucket}: {written} of {Rows} rows",
+        };
+        await loader.Run(async () =>
+        {
+            foreach (var batch in batches) await loader.Send(() => WriteBatch(batch), cancelled: cancelled);
+        });
+
+        async Task<int> WriteBatch(WriteRows batch)
+        {
+            await target.Write(batch, cancelled);
+            return batch.Changes.Count;
+        }
     }
 
     private static CliException Refusal(string why, string advice) =>
@@ -167,23 +181,10 @@ internal sealed class SavedJournal(BucketName source, BucketName bucket)
             new RestoreBatch([new RestoredKey(JournalLayout.MarkerKey, [new RestoredValue(layout.Encode())], 1)], replaces),
             cancelled);
 
-    private IEnumerable<WriteRows> Batches(IEnumerable<(Key PartitionKey, SortedRow Row)> rows)
-    {
-        var key = default(Key);
-        var batch = new List<SortedRow>();
-        var bytes = 0L;
-        foreach (var (partitionKey, row) in rows)
-        {
-            if (batch.Count > 0 && (partitionKey != key || batch.Count == BatchRows || bytes >= BatchBytes))
-            {
-                yield return new WriteRows(new BucketKey(bucket, key), [], batch);
-                batch = [];
-                bytes = 0;
-            }
-            batch.Add(row);
-            key = partitionKey;
-            bytes += row.SortKey.Length + row.Value!.Length;
-        }
-        if (batch.Count > 0) yield return new WriteRows(new BucketKey(bucket, key), [], batch);
-    }
+    private IEnumerable<WriteRows> Batches(IEnumerable<(Key PartitionKey, SortedRow Row)> rows) => rows
+        .Batches(
+            one => BatchSize.OfOne(one.Row.SortKey.Length + one.Row.Value!.Length),
+            FullBatch,
+            (first, one) => one.PartitionKey == first.PartitionKey)
+        .Select(batch => new WriteRows(new BucketKey(bucket, batch[0].PartitionKey), [], batch.ConvertAll(one => one.Row)));
 }

@@ -1,4 +1,5 @@
 using KvStore.Cli.Capacity;
+using KvStore.Cli.Transfer.Loading;
 using KvStore.Core.Buckets;
 using KvStore.DynamoDb.Tables.Definitions;
 using KvStore.DynamoDb.Tables.Restoring;
@@ -13,8 +14,6 @@ namespace KvStore.Cli.Backups.Restore;
 /// </summary>
 internal sealed class SavedTables(MergedBackup backup, RestoreSelection selection)
 {
-    private const int InFlight = 4;
-
     private readonly SortedDictionary<ulong, TableDefinition> _tables = [];
     private readonly HashSet<TransactionId> _commits = [];
     private readonly HashSet<ulong> _withItems = [];
@@ -67,25 +66,28 @@ internal sealed class SavedTables(MergedBackup backup, RestoreSelection selectio
     }
 
     public async Task<OutcomeCounts> Write(
-        TargetCluster target, IEnumerable<BackupPart> parts, bool replaces, Action<long> progress, CancellationToken cancelled)
+        TargetCluster target, IEnumerable<BackupPart> parts, bool replaces, long itemCount, CancellationToken cancelled)
     {
         var mode = replaces ? ItemBatchMode.Replace : ItemBatchMode.Keep;
         var status = target.HidesUnfinishedTables ? TableStatus.Creating : TableStatus.Active;
         foreach (var table in Definitions) await target.Write(BatchOf(table with { Status = status }, mode, []), cancelled);
-        var sent = new Queue<Task<OutcomeCounts>>();
-        var done = default(OutcomeCounts);
-        foreach (var batch in Batches(parts.Where(part => part.Bucket.Name == TableBucket.Name).SelectMany(ItemsOf), mode))
+        var items = parts.Where(part => part.Bucket.Name == TableBucket.Name).SelectMany(ItemsOf);
+        var progress = ProgressRecord.InMemory(default(OutcomeCounts));
+        using var loader = new Loader<OutcomeCounts, OutcomeCounts>(
+            WindowSize.OfLargeBatches, progress, (done, more) => done.Plus(more))
         {
-            if (sent.Count == InFlight) done = done.Plus(await sent.Dequeue());
-            sent.Enqueue(target.Write(batch, cancelled));
-            progress(done.All);
-        }
-        done = (await Task.WhenAll(sent)).Aggregate(done, (sum, more) => sum.Plus(more));
+            Describe = (done, _) => $"restoring tables: {done.All} of {itemCount} items",
+        };
+        await loader.Run(async () =>
+        {
+            foreach (var batch in Batches(items, mode))
+                await loader.Send(() => target.Write(batch, cancelled), cancelled: cancelled);
+        });
 
         // A table that was itself being restored at the time of the backup still lacks items.
         foreach (var table in Definitions.Where(one => target.HidesUnfinishedTables && one.Status != TableStatus.Creating))
             await target.Write(BatchOf(table, ItemBatchMode.Finish, []), cancelled);
-        return done;
+        return progress.Position;
     }
 
     public IEnumerable<(ulong Table, Item Item)> ItemsOf(BackupPart part) =>
@@ -101,23 +103,10 @@ internal sealed class SavedTables(MergedBackup backup, RestoreSelection selectio
         return new ItemBatch(restored, mode, items);
     }
 
-    private IEnumerable<ItemBatch> Batches(IEnumerable<(ulong Table, Item Item)> items, ItemBatchMode mode)
-    {
-        var table = 0UL;
-        var batch = new List<Item>();
-        var bytes = 0L;
-        foreach (var (next, item) in items)
-        {
-            if (batch.Count > 0 && (next != table || batch.Count == ItemBatch.MaxItems || bytes >= ItemBatch.FullBytes))
-            {
-                yield return BatchOf(_tables[table], mode, batch);
-                batch = [];
-                bytes = 0;
-            }
-            batch.Add(item);
-            table = next;
-            bytes += item.Bytes.Length;
-        }
-        if (batch.Count > 0) yield return BatchOf(_tables[table], mode, batch);
-    }
+    private IEnumerable<ItemBatch> Batches(IEnumerable<(ulong Table, Item Item)> items, ItemBatchMode mode) => items
+        .Batches(
+            one => BatchSize.OfOne(one.Item.Bytes.Length),
+            new BatchSize(ItemBatch.MaxItems, ItemBatch.FullBytes),
+            (first, one) => one.Table == first.Table)
+        .Select(batch => BatchOf(_tables[batch[0].Table], mode, batch.ConvertAll(one => one.Item)));
 }

@@ -1,3 +1,4 @@
+using KvStore.Cli.Transfer.Loading;
 using KvStore.Client;
 using KvStore.Client.Journals;
 using KvStore.Core.Buckets;

@@ -1,3 +1,4 @@
+using KvStore.Cli.Transfer.Loading;
 using KvStore.Core.Identity;
 using KvStore.Core.Journals;
 using KvStore.Core.SortedRows;
@@ -7,6 +8,8 @@ namespace KvStore.Cli.Transfer.Journals;
 /// <summary>Sends the changes of one run of an import. Each may be repeated. Thread-safe.</summary>
 internal sealed class ImportRequests(ClusterJournal journal, long run)
 {
+    private static readonly BatchSize FullRequest = new(Count: SortedRequest.MaxRows);
+
     private readonly ulong _source = (ulong)Random.Shared.NextInt64();
     private readonly Dictionary<BucketKey, Task> _lastStores = [];
     private ulong _uploads;
@@ -67,7 +70,7 @@ internal sealed class ImportRequests(ClusterJournal journal, long run)
         var requests = indexes
             .SelectMany(one => PagesOf(one.Entries).Select(page => (one.Index, Entries: page)))
             .GroupBy(one => journal.PartitionOf(one.Index))
-            .SelectMany(partition => partition.Batches(one => one.Entries.Count, SortedRequest.MaxRows))
+            .SelectMany(partition => partition.Batches(one => new BatchSize(one.Entries.Count, Bytes: 0), FullRequest))
             .Select(batch => new ImportEntries(new BucketKey(journal.Bucket, batch[0].Index), batch));
         return journal.ForEach(requests, request => journal.Send(request));
     }

@@ -1,5 +1,6 @@
 using System.Security.Cryptography;
 using KvStore.Cli.Transfer.Formats;
+using KvStore.Cli.Transfer.Loading;
 using KvStore.Core.Identity;
 using KvStore.Core.Journals;
 
@@ -122,7 +123,7 @@ internal sealed class JournalExport(ClusterJournal journal, ISqlTarget target, s
         await foreach (var rows in journal.Rows(JournalKeys.SnapshotArea).Chunk(partsInFlight))
         {
             var headers = rows.Select(row => (Id: JournalKeys.IdOf(row.Key), Header: SnapshotHeader.Decode(row.Value)));
-            foreach (var batch in headers.Batches(one => one.Header.Parts, partsInFlight))
+            foreach (var batch in headers.Batches(one => new BatchSize(one.Header.Parts, Bytes: 0), new(Count: partsInFlight)))
             {
                 var values = await Task.WhenAll(batch.Select(one => journal.Reader.Snapshot(one.Id, one.Header)));
                 foreach (var ((id, header), bytes) in batch.Zip(values))

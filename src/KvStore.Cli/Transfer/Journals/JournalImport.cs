@@ -1,3 +1,4 @@
+using KvStore.Cli.Transfer.Loading;
 using KvStore.Core.Journals;
 using KvStore.Core.SortedRows;
 
@@ -16,7 +17,9 @@ internal sealed class JournalImport(ISqlSource source, ClusterJournal journal, A
 {
     public const int DefaultSlices = 8;
 
-    private const int BatchCost = 2 << 20, BatchesInFlight = 4, SnapshotOverhead = 1024;
+    private const int SnapshotOverhead = 1024;
+
+    private static readonly BatchSize FullBatch = new(Bytes: 2 << 20);
 
     public bool HasWritten { get; private set; }
 
@@ -90,34 +93,27 @@ internal sealed class JournalImport(ISqlSource source, ClusterJournal journal, A
     /// <summary>Batches overlap, so that no slice or index waits for another. Only the position advances in order.</summary>
     private async Task CopyEvents(JournalComparison plan, ImportRequests requests)
     {
-        var window = new Queue<Task>();
-        var newest = Task.CompletedTask;
-        try
+        var position = new ProgressRecord<long>(plan.Start, MarkPosition, isDue: (_, _, _) => true);
+        using var loader = new Loader<long, long>(WindowSize.OfLargeBatches, position, advance: (_, ordering) => ordering);
+        await loader.Run(SendAll);
+
+        async Task SendAll()
         {
-            foreach (var batch in source.Events(plan.Start).Batches(row => row.Event.CostFor(row.Id), BatchCost))
+            foreach (var batch in source.Events(plan.Start).Batches(row => BatchSize.OfOne(row.Event.CostFor(row.Id)), FullBatch))
             {
-                if (window.Count == BatchesInFlight) await window.Dequeue();
+                await loader.Send(() => Copy(batch));
+                progress($"copying events up to ordering {plan.LastOrdering:N0}", batch[^1].Ordering);
+
                 // Reading blocks its thread, which may have other continuations to run.
                 await Task.Yield();
-                window.Enqueue(newest = Advance(Task.WhenAll(newest, Copy(batch)), batch[^1].Ordering));
-                progress($"copying events up to ordering {plan.LastOrdering:N0}", batch[^1].Ordering);
             }
         }
-        finally
-        {
-            await newest;
-        }
 
-        async Task Copy(List<ImportedEvent> batch)
+        async Task<long> Copy(List<ImportedEvent> batch)
         {
             await requests.Store(batch.GroupBy(row => row.Id).Select(rows => new ImportedEntity(rows.Key, [.. rows])));
             await requests.Index(batch);
-        }
-
-        async Task Advance(Task copied, long ordering)
-        {
-            await copied;
-            await MarkPosition(ordering);
+            return batch[^1].Ordering;
         }
     }
 
@@ -125,7 +121,7 @@ internal sealed class JournalImport(ISqlSource source, ClusterJournal journal, A
     {
         var snapshots = source.Snapshots(plan.NewSnapshots);
         var count = 0L;
-        foreach (var batch in snapshots.Batches(one => one.Value.Length + SnapshotOverhead, BatchCost))
+        foreach (var batch in snapshots.Batches(one => BatchSize.OfOne(one.Value.Length + SnapshotOverhead), FullBatch))
         {
             // The requests for snapshots name no run, so a superseded run stops here.
             await requests.FenceAndCount();

@@ -1,4 +1,5 @@
 using KvStore.Cli.Transfer.Formats;
+using KvStore.Cli.Transfer.Loading;
 using KvStore.Client;
 using KvStore.Client.Requests;
 using KvStore.Core.Buckets;

@@ -1,5 +1,6 @@
 using KvStore.Cli.Output;
 using KvStore.Cli.Transfer.Formats;
+using KvStore.Cli.Transfer.Loading;
 using KvStore.Core.Buckets;
 using KvStore.Core.Identity;
 using KvStore.Core.Placement;
@@ -17,6 +18,7 @@ internal sealed class Export(
 
     /// <summary>The estimated size of the next key: a decaying maximum of recent sizes.</summary>
     private long _expectedBytes;
+    private RateLimit? _pace;
 
     /// <summary>
     /// The empty buckets to skip. They keep their index, because they may have keys when the export is resumed.
@@ -32,7 +34,8 @@ internal sealed class Export(
     public async Task<ExportPosition> Run(KeySelection filter, int? rate, CancellationToken cancelled)
     {
         using var pace = RateLimit.Of(rate);
-        var reads = new RequestWindow<KeyRows>(pace, Take);
+        _pace = pace;
+        var reads = new RequestWindow<KeyRows>(WindowSize.OfKeys, Take);
         while (_place.Bucket < buckets.Count)
         {
             var bucket = buckets[_place.Bucket];
@@ -41,7 +44,7 @@ internal sealed class Export(
             {
                 // A resumed bucket keeps its order, or keys would be lost and repeated.
                 var isPaged = _place.After is not null || (_place.Position == 0 && HasPages(bucket));
-                if (isPaged) await CopyPages(bucket, filter, reads, isPaced: rate is not null, cancelled);
+                if (isPaged) await CopyPages(bucket, filter, reads, cancelled);
                 else await ReadEachKey(bucket, filter, reads, cancelled);
             }
             await reads.Finish();
@@ -52,8 +55,9 @@ internal sealed class Export(
     }
 
     private async Task CopyPages(
-        BucketDefinition bucket, KeySelection filter, RequestWindow<KeyRows> reads, bool isPaced, CancellationToken cancelled)
+        BucketDefinition bucket, KeySelection filter, RequestWindow<KeyRows> reads, CancellationToken cancelled)
     {
+        var isPaced = _pace is not null;
         var scan = await cluster.Scan(bucket, filter.NodePattern());
         await foreach (var page in scan.Pages(_place.After))
         {
@@ -67,7 +71,7 @@ internal sealed class Export(
                 var cursor = previous.IsNone || isPaced || rows is null ? scan.CursorAfter(previous) : null;
                 previous = stored.Key;
                 if (rows is null) await StartRead(reads, bucket, stored.Key, new KeyRows(Position: 0, cursor), cancelled);
-                else await reads.Add(stored.State.Length, new KeyRows(Position: 0, cursor) { Rows = rows }, cancelled);
+                else await AddRows(reads, stored.State.Length, new KeyRows(Position: 0, cursor) { Rows = rows }, cancelled);
                 if (isPaced) ShowProgress(bucket);
             }
             ShowProgress(bucket);
@@ -85,9 +89,24 @@ internal sealed class Export(
         }
     }
 
-    private Task StartRead(
-        RequestWindow<KeyRows> reads, BucketDefinition bucket, Key key, KeyRows place, CancellationToken cancelled) =>
-        reads.Start(_expectedBytes, async () => place with { Rows = await cluster.Rows(bucket, key), WasRead = true }, cancelled);
+    private async Task StartRead(
+        RequestWindow<KeyRows> reads, BucketDefinition bucket, Key key, KeyRows place, CancellationToken cancelled)
+    {
+        var bytes = _expectedBytes;
+        await WaitForRate(cancelled);
+        await reads.WaitForRoom(bytes);
+        reads.Add(bytes, Read());
+
+        async Task<KeyRows> Read() => place with { Rows = await cluster.Rows(bucket, key), WasRead = true };
+    }
+
+    private async Task AddRows(RequestWindow<KeyRows> reads, long bytes, KeyRows rows, CancellationToken cancelled)
+    {
+        await WaitForRate(cancelled);
+        await reads.AddResult(bytes, rows);
+    }
+
+    private Task WaitForRate(CancellationToken cancelled) => _pace?.Wait(1, cancelled) ?? Task.CompletedTask;
 
     private void ShowProgress(BucketDefinition bucket)
     {
@@ -134,7 +153,7 @@ internal sealed class Export(
         }
         _place = _place with { Keys = _place.Keys + Math.Sign(values), Rows = _place.Rows + values };
         if (key.WasRead)
-            _expectedBytes = Math.Max(_expectedBytes - _expectedBytes / 32, Math.Min(bytes, RequestWindow<FileRow>.MaxBytes));
+            _expectedBytes = Math.Max(_expectedBytes - _expectedBytes / 32, Math.Min(bytes, WindowSize.OfKeys.Weight));
     }
 
     /// <summary>The rows of a key, and the place from which a resumed export would begin with that key.</summary>

@@ -1,5 +1,6 @@
 using System.Buffers;
 using KvStore.Cli.Transfer.Formats;
+using KvStore.Cli.Transfer.Loading;
 using KvStore.Storage.Vfs;
 
 namespace KvStore.Cli.Transfer.Keys;

@@ -1,6 +1,7 @@
 using KvStore.Cli.Backups.Restore;
 using KvStore.Cli.Output;
 using KvStore.Cli.Transfer.Formats;
+using KvStore.Cli.Transfer.Loading;
 using KvStore.Core.Buckets;
 using KvStore.Core.Calls;
 using KvStore.Core.Identity;
@@ -20,15 +21,16 @@ internal sealed class Import(ImportPlan plan, Ring ring, ClusterWriter cluster, 
     private const int KeyOverhead = 400;
 
     /// <summary>Allows two full groups in flight. All keys in flight are in doubt if the process is killed.</summary>
-    private const long LeastKeyWeight = RequestWindow<int>.MaxBytes / (2 * ImportBatches.GroupKeys);
+    private static readonly long LeastKeyWeight = WindowSize.OfKeys.Weight / (2 * ImportBatches.GroupKeys);
 
+    private readonly ProgressRecord<ImportPosition> _progress = folder.Record(start);
     private bool _isInsideKey;
 
     private ImportBatches Batches => field ??= new(ring, cluster.WriteBatch, areSorted: Place.Sorted is not null);
 
     private ClusterWriter Keeping => field ??= cluster.Keeping();
 
-    public ImportPosition Place { get; private set; } = start;
+    public ImportPosition Place => _progress.Position;
 
     public ImportDoubts Doubts { get; } = new(folder);
 
@@ -37,48 +39,30 @@ internal sealed class Import(ImportPlan plan, Ring ring, ClusterWriter cluster, 
     /// <param name="stop">Ends the run once the keys that it has begun are written.</param>
     public async Task Run(int? rate, CancellationToken stop)
     {
+        var first = Place;
+
         // The order must stay once a key may have been sent.
-        if (Place is { Done: 0, Sent: 0 })
+        if (first is { Done: 0, Sent: 0 })
         {
-            Place = Place with { Sorted = rate is null ? BucketsToSort() : null };
+            first = first with { Sorted = rate is null ? BucketsToSort() : null };
             Doubts.Clear();
         }
-        folder.Save(Place);
-        var limit = new SendLimit(Place.Done, Place.Sent, rate, SaveSent);
-        try
+        await _progress.Save(first);
+        var limit = new SendLimit(first.Done, first.Sent, rate, sent => _progress.Save(Place with { Sent = sent }));
+        using var loader = new Loader<ImportPosition, Written>(WindowSize.OfKeys, _progress, Count, rate)
         {
-            await WriteAll(limit, rate, stop);
-        }
-        finally
-        {
-            SaveSent(limit.Exact);
-        }
+            Limit = limit,
+            Describe = Describe,
+        };
+        var remaining = Remaining(Entries(loader.Line, stop), stop);
+        await loader.Run(() => SendAll(loader, remaining, limit, isPaced: rate is not null));
     }
 
-    private void SaveSent(long sent)
-    {
-        Place = Place with { Sent = sent };
-        folder.Save(Place);
-    }
+    private string Describe(ImportPosition place, Written last) =>
+        $"importing: {place.Done:N0} of {plan.Keys:N0} keys{(last.IsLast ? "" : $", {last.Values:N0} members")}";
 
-    private async Task WriteAll(SendLimit limit, int? rate, CancellationToken stop)
-    {
-        using var progress = new ProgressLine();
-        using var pace = RateLimit.Of(rate);
-        var writes = new RequestWindow<Written>(pace, result =>
-        {
-            if (result.IsLast) Count(result);
-            if (folder.IsDue) folder.Save(Place);
-            if (progress.IsDue)
-                progress.Show(
-                    $"importing: {Place.Done:N0} of {plan.Keys:N0} keys{(result.IsLast ? "" : $", {result.Values:N0} members")}");
-            return Task.CompletedTask;
-        });
-        var remaining = Remaining(Entries(progress, stop), stop);
-        await writes.FinishAfter(StartAll(writes, remaining, limit, isPaced: rate is not null));
-    }
-
-    private async Task StartAll(RequestWindow<Written> writes, IEnumerable<ImportEntry> entries, SendLimit limit, bool isPaced)
+    private async Task SendAll(
+        Loader<ImportPosition, Written> loader, IEnumerable<ImportEntry> entries, SendLimit limit, bool isPaced)
     {
         var last = Task.FromResult(default(Written));
         var group = new List<ImportEntry>();
@@ -86,25 +70,26 @@ internal sealed class Import(ImportPlan plan, Ring ring, ClusterWriter cluster, 
         foreach (var entry in entries)
         {
             var bytes = entry.Bytes;
-            if (!limit.IsNextRepeated && entry.IsSmall && IsBatched(BucketOf(entry)))
+            var isRepeated = limit.IsNextRepeated;
+            if (!isRepeated && entry.IsSmall && IsBatched(BucketOf(entry)))
             {
-                if (Place.Sorted is not null && EndsRange(group, entry)) await StartGroup();
+                if (Place.Sorted is not null && EndsRange(group, entry)) await SendGroup();
                 group.Add(entry);
                 groupBytes += bytes + entry.Rows[0].Key.Length;
                 if (isPaced || group.Count == ImportBatches.GroupKeys || groupBytes >= ImportBatches.GroupBytes)
-                    await StartGroup();
+                    await SendGroup();
                 continue;
             }
-            await StartGroup();
-            await writes.Start(
-                bytes, () => last = entry.IsFirst ? WriteFirst(entry, limit) : WriteAfter(last, entry), CancellationToken.None);
+            await SendGroup();
+            if (!entry.IsFirst) await loader.Send(() => last = WriteAfter(last, entry), bytes);
+            else await loader.Send(() => last = isRepeated ? WriteAgain(entry) : Write(entry, cluster), bytes, units: 1);
         }
-        await StartGroup();
+        await SendGroup();
 
-        async Task StartGroup()
+        async Task SendGroup()
         {
             var weight = Math.Max(groupBytes + (KeyOverhead * group.Count), LeastKeyWeight * group.Count);
-            if (group.Count > 0) await writes.Start(weight, () => Write(group, limit), CancellationToken.None);
+            if (group.Count > 0) await loader.Send(() => Write(group), weight, group.Count);
             group = [];
             groupBytes = 0;
         }
@@ -152,14 +137,19 @@ internal sealed class Import(ImportPlan plan, Ring ring, ClusterWriter cluster, 
     private static bool EndsRange(List<ImportEntry> group, ImportEntry next) =>
         group.Count == RestoreBatch.MaxValues || (group is [.., var last] && next.Rows[0].Key < last.Rows[0].Key);
 
-    private void Count(Written result) => Place = Place with
+    private static ImportPosition Count(ImportPosition place, Written result)
     {
-        Keys = Place.Keys + result.Keys,
-        Rows = Place.Rows + result.Values,
-        Expired = Place.Expired + result.Expired,
-        Kept = Place.Kept + result.Kept,
-        Deleted = Place.Deleted + result.Deleted,
-    };
+        // The result of a key's last part includes those of the earlier parts.
+        if (!result.IsLast) return place;
+        return place with
+        {
+            Keys = place.Keys + result.Keys,
+            Rows = place.Rows + result.Values,
+            Expired = place.Expired + result.Expired,
+            Kept = place.Kept + result.Kept,
+            Deleted = place.Deleted + result.Deleted,
+        };
+    }
 
     /// <summary>
     /// A resumed import must give a key the same request id, which in a batch depends on the expiry. A bucket's TTL would change
@@ -172,9 +162,8 @@ internal sealed class Import(ImportPlan plan, Ring ring, ClusterWriter cluster, 
 
     private List<FileRow> LivingRows(ImportEntry entry) => entry.RowsToWrite(plan.Now);
 
-    private async Task<Written> Write(List<ImportEntry> group, SendLimit limit)
+    private async Task<Written> Write(List<ImportEntry> group)
     {
-        limit.BeforeSending(group.Count);
         var keys = new List<(BucketDefinition, RestoredKey)>(group.Count);
         var values = 0L;
         foreach (var entry in group)
@@ -186,13 +175,6 @@ internal sealed class Import(ImportPlan plan, Ring ring, ClusterWriter cluster, 
         var written = new Written(IsLast: true, keys.Count, values, Expired: group.Count - keys.Count);
         await Batches.Write(keys);
         return written;
-    }
-
-    private Task<Written> WriteFirst(ImportEntry entry, SendLimit limit)
-    {
-        var isRepeated = limit.IsNextRepeated;
-        limit.BeforeSending(1);
-        return isRepeated ? WriteAgain(entry) : Write(entry, cluster);
     }
 
     /// <summary>Writes a key that an earlier run may have written, and that a client may have changed since.</summary>

@@ -1,6 +1,6 @@
 using System.Diagnostics.CodeAnalysis;
 using System.Runtime.ExceptionServices;
-using KvStore.Cli.Backups.Restore;
+using KvStore.Cli.Transfer.Loading;
 using KvStore.Core.Buckets;
 using KvStore.Core.Calls;
 using KvStore.Core.Identity;
@@ -32,7 +32,7 @@ internal sealed class ImportBatches(Ring ring, Func<BucketName, RestoreBatch, Ta
     /// <summary>Replaces the keys. The first failure also ends the batches that have not been sent.</summary>
     public Task Write(IEnumerable<(BucketDefinition Bucket, RestoredKey Key)> keys) => Task.WhenAll(
         keys.GroupBy(entry => (entry.Bucket.Name, ring.PartitionOf(entry.Bucket.TokenOf(entry.Key.Key))), entry => entry.Key)
-            .SelectMany(group => BatchSender.Batches(group, replaces: true, areSorted)
+            .SelectMany(group => RestoreBatches.Of(group, replaces: true, areSorted)
                 .Select(batch => Send(group.Key.Name, batch))));
 
     private async Task Send(BucketName bucket, RestoreBatch batch)

@@ -1,4 +1,5 @@
 using System.Security.Cryptography;
+using KvStore.Cli.Transfer.Loading;
 
 namespace KvStore.Cli.Transfer.Keys;
 

@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using KvStore.Cli.Transfer.Loading;
 using KvStore.Client;
 using KvStore.Client.Requests;
 using KvStore.Core.Buckets;

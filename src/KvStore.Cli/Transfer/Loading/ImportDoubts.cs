@@ -1,7 +1,7 @@
 using System.Text.Json;
 using KvStore.Cli.Output;
 
-namespace KvStore.Cli.Transfer.Keys;
+namespace KvStore.Cli.Transfer.Loading;
 
 /// <summary>
 /// The keys or items that an interrupted run may have written, and whose history the cluster does not show. The lists are files,

@@ -1,67 +1,69 @@
-namespace KvStore.Cli.Transfer;
+using System.Runtime.ExceptionServices;
+
+namespace KvStore.Cli.Transfer.Loading;
 
 /// <summary>
 /// Keeps many requests in flight and delivers their results in start order, so that a single position describes the progress. Not
 /// thread-safe.
+/// <para>Invariant: once a request or its delivery has failed, no later result is delivered.</para>
 /// </summary>
-/// <param name="rate">Limits the requests that are started per second; null for no limit.</param>
+/// <param name="size">The limits on the requests in flight.</param>
 /// <param name="take">Receives each result.</param>
-internal sealed class RequestWindow<T>(RateLimit? rate, Func<T, Task> take)
+internal sealed class RequestWindow<T>(WindowSize size, Func<T, Task> take)
 {
-    public const int MaxRequests = 256;
+    private readonly Queue<(Task<T> Result, long Weight)> _open = new();
+    private long _weight;
+    private ExceptionDispatchInfo? _failure;
 
-    /// <summary>The limit on bytes in flight, well below what a connection to a node may queue.</summary>
-    public const long MaxBytes = 16 << 20;
-
-    private readonly Queue<(Task<T> Result, long Bytes)> _open = new();
-    private long _bytes;
-
-    /// <summary>Starts a request once the rate limit and the window allow it.</summary>
-    public async Task Start(long bytes, Func<Task<T>> request, CancellationToken cancelled)
+    /// <summary>Delivers the results that are ready, and waits for more until another request fits.</summary>
+    public async Task WaitForRoom(long weight)
     {
-        if (rate is not null) await rate.Wait(1, cancelled);
-        while (_open.TryPeek(out var first)
-            && (first.Result.IsCompleted || _open.Count >= MaxRequests || _bytes + bytes > MaxBytes))
-            await TakeFirst();
-        _bytes += bytes;
-        _open.Enqueue((request(), bytes));
+        _failure?.Throw();
+        while (_open.TryPeek(out var first) && (first.Result.IsCompleted || !HasRoomFor(weight))) await TakeFirst();
     }
 
-    /// <summary>Like <see cref="Start"/>, for a result that needs no request.</summary>
-    public Task Add(long bytes, T result, CancellationToken cancelled) =>
-        rate is null && _open.Count == 0 ? take(result) : Enqueue(bytes, Task.FromResult(result), cancelled);
+    /// <summary>Adds a request that was started after <see cref="WaitForRoom"/>.</summary>
+    public void Add(long weight, Task<T> request)
+    {
+        _weight += weight;
+        _open.Enqueue((request, weight));
+    }
 
+    /// <summary>Adds a result that needs no request. It is delivered after those of the requests in flight.</summary>
+    public async Task AddResult(long weight, T result)
+    {
+        await WaitForRoom(weight);
+        if (_open.Count == 0) await Deliver(result);
+        else Add(weight, Task.FromResult(result));
+    }
+
+    /// <summary>Delivers all results.</summary>
     public async Task Finish()
     {
+        _failure?.Throw();
         while (_open.Count > 0) await TakeFirst();
     }
 
-    /// <summary>Waits for a task that starts requests, and then for those requests, even if the task was canceled.</summary>
-    public async Task FinishAfter(Task starting)
-    {
-        try
-        {
-            await starting;
-        }
-        catch (OperationCanceledException)
-        {
-            await Finish();
-            throw;
-        }
-        await Finish();
-    }
-
-    private async Task Enqueue(long bytes, Task<T> result, CancellationToken cancelled)
-    {
-        await Start(bytes, () => result, cancelled);
-        while (_open.TryPeek(out var first) && first.Result.IsCompleted) await TakeFirst();
-    }
+    private bool HasRoomFor(long weight) => _open.Count < size.Requests && weight <= size.Weight - _weight;
 
     private async Task TakeFirst()
     {
         // A failed request stays first, so that no later result is delivered in its place.
         var result = await _open.Peek().Result;
-        _bytes -= _open.Dequeue().Bytes;
-        await take(result);
+        _weight -= _open.Dequeue().Weight;
+        await Deliver(result);
+    }
+
+    private async ValueTask Deliver(T result)
+    {
+        try
+        {
+            await take(result);
+        }
+        catch (Exception problem)
+        {
+            _failure = ExceptionDispatchInfo.Capture(problem);
+            throw;
+        }
     }
 }

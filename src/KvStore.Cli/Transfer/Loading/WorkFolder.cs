@@ -5,7 +5,7 @@ using KvStore.Cli.Transfer.Keys;
 using KvStore.Storage;
 using KvStore.Storage.Vfs;
 
-namespace KvStore.Cli.Transfer;
+namespace KvStore.Cli.Transfer.Loading;
 
 /// <summary>
 /// The directory in which an unfinished export or import saves its progress. It is private to its owner and locked by one process
@@ -108,6 +108,18 @@ internal sealed class WorkFolder : IDisposable
         Files.Rename(PathOf(NextProgress), PathOf(Progress));
         Files.SyncDirectory(_path);
         _sinceSaved.Restart();
+    }
+
+    /// <summary>Returns a record that is stored in this folder.</summary>
+    public ProgressRecord<T> Record<T>(T start)
+    {
+        return new ProgressRecord<T>(start, Store, (_, _, sinceSaved) => sinceSaved >= SaveEvery);
+
+        Task Store(T progress)
+        {
+            Save(progress);
+            return Task.CompletedTask;
+        }
     }
 
     public void Finish() => File.Delete(PathOf(Progress));

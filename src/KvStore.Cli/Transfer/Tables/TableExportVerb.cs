@@ -5,6 +5,7 @@ using KvStore.Cli.Nodes;
 using KvStore.Cli.Output;
 using KvStore.Cli.Transfer.Formats;
 using KvStore.Cli.Transfer.Keys;
+using KvStore.Cli.Transfer.Loading;
 
 namespace KvStore.Cli.Transfer.Tables;
 

@@ -1,6 +1,8 @@
+using System.Text;
 using System.Text.Json;
+using System.Text.Json.Serialization;
 using KvStore.Cli.Output;
-using KvStore.Cli.Transfer.Keys;
+using KvStore.Cli.Transfer.Loading;
 using KvStore.DynamoDb.Tables.Restoring;
 using KvStore.DynamoDb.Tables.Values;
 
@@ -14,6 +16,9 @@ internal sealed record TableImportPosition(string Tables, long Written, long Kep
 {
     /// <summary>The <see cref="SendLimit"/>.</summary>
     public long Sent { get; init; }
+
+    [JsonIgnore]
+    public long Done => Written + Kept;
 }
 
 /// <summary>
@@ -24,16 +29,15 @@ internal sealed record TableImportPosition(string Tables, long Written, long Kep
 /// </summary>
 internal sealed class TableImportRun(TableImportPlan plan, TableClient cluster, WorkFolder folder, bool keepsExisting)
 {
-    /// <summary>Each batch takes this part of the window, whatever its size.</summary>
-    private const long BatchWeight = RequestWindow<int>.MaxBytes * ItemBatch.MaxItems / RequestWindow<int>.MaxRequests;
-
-    /// <summary>The part that a single item in doubt takes.</summary>
-    private const long ItemWeight = RequestWindow<int>.MaxBytes / 16;
+    /// <summary>Two batches, or 16 single items in doubt.</summary>
+    private static readonly WindowSize Window = new(Requests: 16, Weight: 2 * ItemBatch.MaxItems);
 
     /// <summary>The tables that no client can use yet.</summary>
     private readonly HashSet<string> _creating = [];
 
-    public TableImportPosition Place { get; private set; } = new("", 0, 0);
+    private readonly ProgressRecord<TableImportPosition> _progress = folder.Record(new TableImportPosition("", 0, 0));
+
+    public TableImportPosition Place => _progress.Position;
 
     public ImportDoubts Doubts { get; } = new(folder);
 
@@ -43,22 +47,12 @@ internal sealed class TableImportRun(TableImportPlan plan, TableClient cluster, 
     public async Task Run(TableImportPosition? saved, int? rate, CancellationToken stop)
     {
         // Only an import with progress may continue to fill a table that is being created.
-        if (saved is null) folder.Save(Place);
+        if (saved is null) await _progress.Save(Place);
         var tables = await CreateTables(stop);
         if (saved?.Tables != tables) Doubts.Clear();
-        folder.Save(Place = saved?.Tables == tables ? saved : new TableImportPosition(tables, 0, 0));
-        var done = Place.Written + Place.Kept;
-        if (done > 0)
-            Console.Error.WriteLine($"resuming after {ProgressLine.Count(done, "item")}");
-        var limit = new SendLimit(Place.Written + Place.Kept, Place.Sent, rate, SaveSent);
-        try
-        {
-            await Write(limit, rate, stop);
-        }
-        finally
-        {
-            SaveSent(limit.Exact);
-        }
+        await _progress.Save(saved?.Tables == tables ? saved : new TableImportPosition(tables, 0, 0));
+        if (Place.Done > 0) Console.Error.WriteLine($"resuming after {ProgressLine.Count(Place.Done, "item")}");
+        await Write(rate, stop);
         foreach (var table in _creating) await cluster.Activate(table);
         folder.Finish();
     }
@@ -86,53 +80,49 @@ internal sealed class TableImportRun(TableImportPlan plan, TableClient cluster, 
         return WorkFolder.Fingerprint(ids);
     }
 
-    private void SaveSent(long sent)
+    private async Task Write(int? rate, CancellationToken stop)
     {
-        Place = Place with { Sent = sent };
-        folder.Save(Place);
+        var limit = new SendLimit(Place.Done, Place.Sent, rate, sent => _progress.Save(Place with { Sent = sent }));
+        using var loader = new Loader<TableImportPosition, BatchResult>(Window, _progress, Count, rate)
+        {
+            Limit = limit,
+            Describe = (place, _) => $"importing: {place.Done:N0} of {plan.Items:N0} items",
+        };
+        await loader.Run(() => SendAll(loader, limit, RateLimit.BatchSize(rate, ItemBatch.MaxItems), stop));
     }
 
-    private async Task Write(SendLimit limit, int? rate, CancellationToken stop)
-    {
-        using var progress = new ProgressLine();
-        var writes = new RequestWindow<BatchResult>(rate: null, batch =>
-        {
-            Place = Place with { Written = Place.Written + batch.Count - batch.Kept, Kept = Place.Kept + batch.Kept };
-            if (folder.IsDue) folder.Save(Place);
-            if (progress.IsDue) progress.Show($"importing: {Place.Written + Place.Kept:N0} of {plan.Items:N0} items");
-            return Task.CompletedTask;
-        });
-        await writes.FinishAfter(StartAll(writes, limit, rate, stop));
-    }
+    private static TableImportPosition Count(TableImportPosition place, BatchResult batch) =>
+        place with { Written = place.Written + batch.Count - batch.Kept, Kept = place.Kept + batch.Kept };
 
-    private async Task StartAll(RequestWindow<BatchResult> writes, SendLimit limit, int? rate, CancellationToken stop)
+    private async Task SendAll(
+        Loader<TableImportPosition, BatchResult> loader, SendLimit limit, int maxItems, CancellationToken stop)
     {
-        using var pace = RateLimit.Of(rate);
-        foreach (var (table, items) in Batches(RateLimit.BatchSize(rate, ItemBatch.MaxItems)))
+        foreach (var (table, items) in Batches(maxItems))
         {
-            if (pace is not null) await pace.Wait(items.Count, stop);
             stop.ThrowIfCancellationRequested();
             var next = 0;
             while (next < items.Count && limit.IsNextRepeated && !_creating.Contains(table.Name))
             {
-                var item = items[next++];
-                await writes.Start(ItemWeight, () => WriteAgain(table, item, limit), stop);
+                var item = items[next];
+                next++;
+                await loader.Send(() => WriteAgain(table, item), weight: 1, units: 1, stop);
             }
-            if (next < items.Count) await writes.Start(BatchWeight, () => WriteBatch(table, items[next..], limit), stop);
+            var rest = items[next..];
+
+            // A batch of few items is one of large items, so it takes as much of the window as a full one.
+            if (rest.Count > 0) await loader.Send(() => WriteBatch(table, rest), ItemBatch.MaxItems, rest.Count, stop);
         }
     }
 
-    private async Task<BatchResult> WriteBatch(TargetTable table, List<string> items, SendLimit limit)
+    private async Task<BatchResult> WriteBatch(TargetTable table, List<string> items)
     {
-        limit.BeforeSending(items.Count);
         var (kept, _) = await cluster.Write(table, items, keepsExisting, _creating.Contains(table.Name));
         return new BatchResult(items.Count, kept);
     }
 
     /// <summary>Writes an item that an earlier run may have written. Items record no time, and deletes leave no trace.</summary>
-    private async Task<BatchResult> WriteAgain(TargetTable table, string item, SendLimit limit)
+    private async Task<BatchResult> WriteAgain(TargetTable table, string item)
     {
-        limit.BeforeSending(1);
         var (kept, equal) = await cluster.Write(table, [item], keepsExisting: true, isCreating: false);
         if (kept == 0) Doubts.AddWritten(NameOf(table, item));
         if (keepsExisting) return new BatchResult(1, kept);
@@ -140,25 +130,14 @@ internal sealed class TableImportRun(TableImportPlan plan, TableClient cluster, 
         return new BatchResult(1, kept - equal);
     }
 
-    private IEnumerable<(TargetTable Table, List<string> Items)> Batches(int maxItems)
-    {
-        var current = default(TargetTable);
-        var batch = new List<string>();
-        var length = 0;
-        foreach (var (table, item) in plan.Entries().Skip((int)(Place.Written + Place.Kept)))
-        {
-            if (batch.Count > 0 && (table.Name != current!.Name || batch.Count == maxItems || length >= ItemBatch.FullBytes))
-            {
-                yield return (current, batch);
-                batch = [];
-                length = 0;
-            }
-            batch.Add(ItemJson.ToText(item));
-            current = table;
-            length += System.Text.Encoding.UTF8.GetByteCount(batch[^1]);
-        }
-        if (batch.Count > 0) yield return (current!, batch);
-    }
+    private IEnumerable<(TargetTable Table, List<string> Items)> Batches(int maxItems) => plan.Entries()
+        .Skip((int)Place.Done)
+        .Select(entry => (entry.Table, Text: ItemJson.ToText(entry.Item)))
+        .Batches(
+            entry => BatchSize.OfOne(Encoding.UTF8.GetByteCount(entry.Text)),
+            new BatchSize(maxItems, ItemBatch.FullBytes),
+            (first, entry) => entry.Table.Name == first.Table.Name)
+        .Select(batch => (batch[0].Table, batch.ConvertAll(entry => entry.Text)));
 
     private readonly record struct BatchResult(int Count, int Kept);
 }

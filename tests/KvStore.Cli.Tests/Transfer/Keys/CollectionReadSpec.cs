@@ -1,6 +1,7 @@
 using KvStore.Cli.Backups;
 using KvStore.Cli.Nodes;
 using KvStore.Cli.Output;
+using KvStore.Cli.Transfer.Loading;
 using KvStore.Client;
 using KvStore.Core.Identity;
 using KvStore.Core.Placement;

@@ -1,4 +1,5 @@
 using KvStore.Cli.Transfer.Formats;
+using KvStore.Cli.Transfer.Loading;
 using KvStore.Core.Objects;
 using static KvStore.Cli.Transfer.Keys.TestRows;
 

@@ -2,6 +2,7 @@ using System.Text;
 using KvStore.Cli.Backups;
 using KvStore.Cli.Nodes;
 using KvStore.Cli.Transfer.Formats;
+using KvStore.Cli.Transfer.Loading;
 using KvStore.Core.Identity;
 
 namespace KvStore.Cli.Transfer.Keys;

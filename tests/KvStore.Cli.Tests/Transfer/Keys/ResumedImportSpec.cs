@@ -4,6 +4,7 @@ using System.Text.Json;
 using KvStore.Cli.Backups;
 using KvStore.Cli.Nodes;
 using KvStore.Cli.Output;
+using KvStore.Cli.Transfer.Loading;
 using KvStore.Cli.Transfer.Tables;
 using KvStore.DynamoDb.Tables.Definitions;
 using KvStore.DynamoDb.Tables.Errors;

@@ -1,4 +1,4 @@
-namespace KvStore.Cli.Transfer.Keys;
+namespace KvStore.Cli.Transfer.Loading;
 
 public sealed class RateLimitSpec
 {
