@@ -21,6 +21,9 @@ internal static class BanExemptions
         ["Http/WebUi/Playing/SlowDisk"] = @"Thread\.Sleep",
         // Downloads from a backup, before a node has actors.
         ["Backups/Restore/HistoryReplay"] = @"Task\.Run",
+        ["Backups/Restore/CutReplay"] = @"Parallel\.ForEachAsync",
+        ["Backups/Restore/ReadAhead"] = @"Task\.Run|\.ConfigureAwait\(ConfigureAwaitOptions",
+        ["Backups/Restore/PhysicalSurvey"] = @"Task\.Run|RandomNumberGenerator",
         ["Node/StartupRestore"] = @"Task\.Run",
         ["Node/Services/Restoring/DirectoryRestore"] = @"Parallel\.ForEachAsync",
         // It only limits the requests that a restore has in flight.

@@ -12,7 +12,7 @@ public sealed partial class LayeringSpec
         ["KvStore.Redis.Commands"] = ["KvStore.Core"],
         ["KvStore.DynamoDb.Tables"] = ["KvStore.Core"],
         ["KvStore.Data"] = ["KvStore.Core", "KvStore.Storage"],
-        ["KvStore.Backups"] = ["KvStore.Data"],
+        ["KvStore.Backups"] = ["KvStore.Data", "KvStore.DynamoDb.Tables", "KvStore.Upgrade"],
         ["KvStore.Backups.S3"] = ["KvStore.Backups"],
         ["KvStore.Wire"] = ["KvStore.Core"],
         ["KvStore.Upgrade"] = ["KvStore.Data", "KvStore.Redis.Commands", "KvStore.Wire"],

@@ -1,10 +1,10 @@
 using KvStore.Backups.Continuous;
 using KvStore.Backups.Full;
-using KvStore.Backups.Restore;
+using KvStore.Cli.Backups.Restore;
 using KvStore.Data;
 using KvStore.Storage;
 
-namespace KvStore.Cli.Backups.Restore;
+namespace KvStore.Backups.Restore;
 
 /// <summary>The stamp to restore, and the bases and logs that lead to it.</summary>
 /// <param name="Plan">What must be read.</param>

@@ -11,7 +11,7 @@ using KvStore.Storage;
 using KvStore.Upgrade.Registers;
 using KvStore.Wire;
 
-namespace KvStore.Cli.Backups.Restore;
+namespace KvStore.Backups.Restore;
 
 /// <summary>
 /// Reads the records of one node's copy in a backup. Unreadable data throws <see cref="DamagedCopyException"/>. Not thread-safe.

@@ -1,5 +1,6 @@
 using KvStore.Backups.Continuous;
 using KvStore.Backups.Full;
+using KvStore.Cli.Backups.Restore;
 using KvStore.Core.Identity;
 using KvStore.Core.PartitionLogs;
 using KvStore.Core.Placement;
@@ -9,7 +10,7 @@ using KvStore.Storage;
 using KvStore.Upgrade.Rings;
 using KvStore.Wire;
 
-namespace KvStore.Cli.Backups.Restore;
+namespace KvStore.Backups.Restore;
 
 /// <summary>
 /// Rebuilds the disks of all nodes as of one cut, and describes them like a backup of that moment.
@@ -59,7 +60,9 @@ internal static class CutReplay
         else
         {
             var limits = new ParallelOptions { MaxDegreeOfParallelism = NodesAtOnce, CancellationToken = cancelled };
+#pragma warning disable RS0030 // A simulation replays one node at a time.
             await Parallel.ForEachAsync(nodes, limits, async (node, stopped) => await node.Run(stamp, OnRead, stopped));
+#pragma warning restore RS0030
         }
 
         void OnRead(long bytes)

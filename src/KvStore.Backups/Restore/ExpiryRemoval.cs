@@ -1,7 +1,7 @@
 using KvStore.Core.Calls;
 using KvStore.Core.Objects;
 
-namespace KvStore.Cli.Backups.Restore;
+namespace KvStore.Backups.Restore;
 
 /// <summary>Makes the keys of a backup permanent, for kv restore --without-expiry.</summary>
 internal static class ExpiryRemoval

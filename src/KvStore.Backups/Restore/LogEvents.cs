@@ -11,7 +11,7 @@ using KvStore.Storage.Format;
 using KvStore.Upgrade.Rings;
 using KvStore.Wire;
 
-namespace KvStore.Cli.Backups.Restore;
+namespace KvStore.Backups.Restore;
 
 /// <summary>Finds, in a node's commit log, the first write with which a restore lacks a bucket's keys or a table.</summary>
 internal static class LogEvents

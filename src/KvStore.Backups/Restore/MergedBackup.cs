@@ -13,7 +13,7 @@ using KvStore.Redis.Commands;
 using KvStore.Upgrade.Registers;
 using KvStore.Upgrade.Rings;
 
-namespace KvStore.Cli.Backups.Restore;
+namespace KvStore.Backups.Restore;
 
 /// <summary>
 /// Merges the copies in a backup into one key sequence per part. It holds only a few records and pages of each copy in memory.

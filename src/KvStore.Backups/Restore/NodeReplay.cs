@@ -1,10 +1,9 @@
 using KvStore.Backups.Full;
-using KvStore.Backups.Restore;
 using KvStore.Data;
 using KvStore.Storage;
 using KvStore.Storage.Scheduling;
 
-namespace KvStore.Cli.Backups.Restore;
+namespace KvStore.Backups.Restore;
 
 /// <summary>
 /// Rebuilds one node's disk as of a cut, as a checkpoint in a scratch directory. Not thread-safe.

@@ -1,7 +1,7 @@
 using KvStore.Backups.Full;
 using KvStore.Storage.Vfs;
 
-namespace KvStore.Cli.Backups.Restore;
+namespace KvStore.Backups.Restore;
 
 /// <summary>
 /// Presents a copy in object storage as a read-only directory. A file is downloaded to a scratch directory when it is first read,

@@ -1,14 +1,13 @@
 using System.Security.Cryptography;
 using KvStore.Backups.Continuous;
 using KvStore.Backups.Full;
-using KvStore.Backups.Restore;
 using KvStore.Core.Identity;
 using KvStore.Core.Placement;
 using KvStore.Storage;
 using KvStore.Upgrade.Rings;
 using KvStore.Wire;
 
-namespace KvStore.Cli.Backups.Restore;
+namespace KvStore.Backups.Restore;
 
 /// <summary>
 /// What a physical restore of one cut starts from. It reads the logs, but of the bases only the ring. Immutable.
@@ -31,8 +30,10 @@ internal sealed record PhysicalSurvey(
         BackupFolder folder, ChosenCut cut, ReplayOptions? scratch, CancellationToken cancelled)
     {
         if (cut.Stamp == 0) throw Unusable("its copies are of different moments");
+#pragma warning disable RS0030 // A download blocks its thread.
         var disks = await Task.WhenAll(
             cut.Plan.Nodes.Select(node => Task.Run(() => Read(folder, node, cut.Stamp, scratch, cancelled), cancelled)));
+#pragma warning restore RS0030
         var damage = string.Concat(
             disks.Where(disk => disk.Damage is not null).Select(disk => $". Node {disk.Node.Short()}: {disk.Damage}"));
         var ring = disks.Select(disk => disk.Ring).OfType<Ring>().MaxBy(one => one.Epoch)
@@ -65,7 +66,9 @@ internal sealed record PhysicalSurvey(
     /// <summary>Returns the plan of a new cluster, given an address for each of <see cref="Members"/>.</summary>
     public PhysicalPlan PlanAt(IEnumerable<string> addresses)
     {
+#pragma warning disable RS0030 // Two restores of one backup must not get the same cluster id.
         var random = BitConverter.ToUInt32(RandomNumberGenerator.GetBytes(sizeof(uint)));
+#pragma warning restore RS0030
         var cluster = RestoredRing.DescendantOf(Saved.Cluster, random);
         var byNode = Members.Select(member => member.Id).Zip(addresses).ToDictionary();
         var ring = RestoredRing.Of(OldRings.Raise(Saved), cluster, byNode);

@@ -1,6 +1,6 @@
 using KvStore.Storage.Vfs;
 
-namespace KvStore.Cli.Backups.Restore;
+namespace KvStore.Backups.Restore;
 
 /// <summary>Where and how a cut is replayed. The caller deletes the directory afterwards.</summary>
 internal sealed record ReplayOptions(IFileSystem Scratch, string Directory)

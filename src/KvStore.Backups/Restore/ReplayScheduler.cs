@@ -1,7 +1,7 @@
 using KvStore.Storage;
 using KvStore.Storage.Scheduling;
 
-namespace KvStore.Cli.Backups.Restore;
+namespace KvStore.Backups.Restore;
 
 /// <summary>
 /// Runs a scratch store's jobs on the replay's thread. A node waits for free space, but a restore must fail. Not thread-safe.

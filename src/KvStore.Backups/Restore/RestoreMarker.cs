@@ -4,7 +4,7 @@ using KvStore.Core.Buckets;
 using KvStore.Core.Calls;
 using KvStore.Core.Identity;
 
-namespace KvStore.Cli.Backups.Restore;
+namespace KvStore.Backups.Restore;
 
 /// <summary>The progress of a full restore, stored as JSON in the cluster's <see cref="RestoreBucket"/>.</summary>
 /// <param name="Cluster">The id of the cluster that was backed up.</param>

@@ -1,6 +1,6 @@
 using KvStore.Core.Identity;
 
-namespace KvStore.Cli.Backups.Restore;
+namespace KvStore.Backups.Restore;
 
 /// <summary>The buckets and tables that a repeated full restore writes, because an earlier run has restored the others.</summary>
 internal sealed record RestoreScope(IReadOnlyList<BucketName> Buckets, IReadOnlyList<string> Tables)

@@ -1,9 +1,11 @@
+using KvStore.Backups.Full;
+using KvStore.Cli;
 using KvStore.Core.Buckets;
 using KvStore.Core.Identity;
 using KvStore.Core.Placement;
 using KvStore.DynamoDb.Tables.Validation;
 
-namespace KvStore.Cli.Backups.Restore;
+namespace KvStore.Backups.Restore;
 
 /// <summary>The data to restore from a backup. With neither keys nor patterns, all keys are selected.</summary>
 /// <param name="Buckets">The selected buckets. Empty for the whole backup.</param>
@@ -67,8 +69,7 @@ internal sealed record RestoreSelection(IReadOnlyList<BucketName> Buckets, IRead
 
         BucketDefinition Find(BucketName name) =>
             all.Concat(ring.Buckets.Implicit).FirstOrDefault(bucket => bucket.Name == name)
-            ?? throw new CliException(
-                ExitCode.Failed,
+            ?? throw new BackupException(
                 $"the backup has no bucket '{name}'; nothing was changed. "
                 + $"It has {string.Join(", ", all.Select(bucket => bucket.Name))}. --at or --backup chooses an older one.");
     }

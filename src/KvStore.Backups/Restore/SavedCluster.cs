@@ -1,7 +1,7 @@
 using KvStore.Backups.Full;
 using KvStore.Storage;
 
-namespace KvStore.Cli.Backups.Restore;
+namespace KvStore.Backups.Restore;
 
 /// <summary>The nodes' disks that a restore reads, as <see cref="CutReplay"/> has rebuilt them.</summary>
 /// <param name="manifest">The ring, the copies and the doubts, as of the restored moment.</param>

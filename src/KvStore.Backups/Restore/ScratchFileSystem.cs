@@ -1,6 +1,6 @@
 using KvStore.Storage.Vfs;
 
-namespace KvStore.Cli.Backups.Restore;
+namespace KvStore.Backups.Restore;
 
 /// <summary>
 /// One store's scratch directory, in which the tables of a local backup appear without being copied. Deleting such a table only

@@ -4,7 +4,7 @@ using KvStore.Core.Identity;
 using KvStore.Core.Placement;
 using KvStore.Core.Strong;
 
-namespace KvStore.Cli.Backups.Restore;
+namespace KvStore.Backups.Restore;
 
 /// <summary>
 /// Makes the future versions of a restored strong bucket higher than all that the original issued after the backup. The floor is

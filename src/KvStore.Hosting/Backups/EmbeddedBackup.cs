@@ -4,7 +4,7 @@ using Akka.Configuration;
 using Akka.Event;
 using KvStore.Backups.Continuous;
 using KvStore.Backups.Full;
-using KvStore.Cli.Backups.Restore;
+using KvStore.Backups.Restore;
 using KvStore.Node;
 
 namespace KvStore.Hosting.Backups;

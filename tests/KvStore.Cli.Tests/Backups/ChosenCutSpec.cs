@@ -1,5 +1,5 @@
 using KvStore.Backups.Continuous;
-using KvStore.Cli.Backups.Restore;
+using KvStore.Backups.Restore;
 using KvStore.Data;
 
 namespace KvStore.Cli.Backups;

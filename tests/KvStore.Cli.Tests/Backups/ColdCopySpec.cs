@@ -1,4 +1,4 @@
-using KvStore.Cli.Backups.Restore;
+using KvStore.Backups.Restore;
 using KvStore.Core.Buckets;
 using KvStore.Core.Identity;
 using KvStore.Core.Placement;

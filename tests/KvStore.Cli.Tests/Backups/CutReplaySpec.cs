@@ -1,6 +1,7 @@
 using System.Text;
 using KvStore.Backups.Continuous;
 using KvStore.Backups.Full;
+using KvStore.Backups.Restore;
 using KvStore.Cli.Backups.Restore;
 using KvStore.Core.Buckets;
 using KvStore.Core.Causality;

@@ -2,7 +2,7 @@ using System.Collections.Concurrent;
 using System.Text;
 using KvStore.Backups.Continuous;
 using KvStore.Backups.Full;
-using KvStore.Cli.Backups.Restore;
+using KvStore.Backups.Restore;
 using KvStore.Core.Hints;
 using KvStore.Core.Identity;
 using KvStore.Core.Placement;

@@ -3,7 +3,6 @@ using System.Text;
 using KvStore.Backups.Continuous;
 using KvStore.Backups.Full;
 using KvStore.Backups.Restore;
-using KvStore.Cli.Backups.Restore;
 using KvStore.Core.Identity;
 using KvStore.Core.Placement;
 using KvStore.Core.Replication;

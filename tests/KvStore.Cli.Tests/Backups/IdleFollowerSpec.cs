@@ -1,5 +1,5 @@
 using KvStore.Backups.Continuous;
-using KvStore.Cli.Backups.Restore;
+using KvStore.Backups.Restore;
 
 namespace KvStore.Cli.Backups;
 

@@ -1,6 +1,5 @@
 using KvStore.Backups.Continuous;
 using KvStore.Backups.Restore;
-using KvStore.Cli.Backups.Restore;
 using KvStore.Core.Identity;
 using KvStore.Data;
 using KvStore.Data.Tests;

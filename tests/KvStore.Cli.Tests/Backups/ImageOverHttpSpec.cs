@@ -1,6 +1,6 @@
 using KvStore.Backups.Continuous;
 using KvStore.Backups.Full;
-using KvStore.Cli.Backups.Restore;
+using KvStore.Backups.Restore;
 using KvStore.Data;
 using KvStore.Data.Tests;
 using KvStore.Storage;

@@ -1,7 +1,7 @@
 using System.Text.Json;
 using KvStore.Backups.Continuous;
 using KvStore.Backups.Full;
-using KvStore.Cli.Backups.Restore;
+using KvStore.Backups.Restore;
 using KvStore.Core.Buckets;
 using KvStore.Core.Coordination;
 using KvStore.Core.Identity;

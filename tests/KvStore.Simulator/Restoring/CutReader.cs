@@ -1,5 +1,6 @@
 using System.Text;
 using KvStore.Backups.Full;
+using KvStore.Backups.Restore;
 using KvStore.Cli.Backups.Restore;
 using KvStore.Core.Buckets;
 using KvStore.Core.Calls;

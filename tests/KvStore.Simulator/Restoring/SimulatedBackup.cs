@@ -1,6 +1,6 @@
 using KvStore.Backups.Continuous;
 using KvStore.Backups.Full;
-using KvStore.Cli.Backups.Restore;
+using KvStore.Backups.Restore;
 using KvStore.Core.Identity;
 using KvStore.Core.Placement;
 using KvStore.Simulator.Runtime;

@@ -1,4 +1,5 @@
 using System.Security.Cryptography;
+using KvStore.Backups.Restore;
 using KvStore.Cli.Transfer.Loading;
 using KvStore.Core.Calls;
 using KvStore.Core.Identity;

@@ -1,3 +1,4 @@
+using KvStore.Backups.Restore;
 using KvStore.Cli.Commands;
 using KvStore.Cli.Output;
 using KvStore.Core.Buckets;

@@ -1,3 +1,4 @@
+using KvStore.Backups.Restore;
 using KvStore.Cli.Commands;
 using KvStore.Core.Buckets;
 using KvStore.Core.Placement;

@@ -1,5 +1,6 @@
 using KvStore.Backups.Continuous;
 using KvStore.Backups.Full;
+using KvStore.Backups.Restore;
 using KvStore.Cli.Commands;
 
 namespace KvStore.Cli.Backups.Restore;

@@ -1,4 +1,5 @@
 using System.Text.RegularExpressions;
+using KvStore.Backups.Restore;
 
 namespace KvStore.Cli.Backups.Restore;
 

@@ -1,6 +1,7 @@
 using System.CommandLine;
 using System.Text;
 using KvStore.Backups.Full;
+using KvStore.Backups.Restore;
 using KvStore.Cli.Capacity;
 using KvStore.Cli.Commands;
 using KvStore.Cli.Keys;

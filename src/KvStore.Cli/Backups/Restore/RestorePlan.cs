@@ -1,4 +1,5 @@
 using KvStore.Backups.Full;
+using KvStore.Backups.Restore;
 using KvStore.Core.Buckets;
 using KvStore.Core.Identity;
 using KvStore.Core.Placement;

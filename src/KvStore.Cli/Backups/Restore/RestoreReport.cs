@@ -1,4 +1,5 @@
 using KvStore.Backups.Full;
+using KvStore.Backups.Restore;
 using KvStore.Cli.Output;
 using KvStore.Core.Buckets;
 using KvStore.Core.Identity;

@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using KvStore.Backups.Full;
+using KvStore.Backups.Restore;
 using KvStore.Cli.Commands;
 using KvStore.Cli.Nodes;
 using KvStore.Cli.Output;

@@ -1,3 +1,4 @@
+using KvStore.Backups.Restore;
 using KvStore.Cli.Capacity;
 using KvStore.Cli.Transfer.Loading;
 using KvStore.Core.Buckets;

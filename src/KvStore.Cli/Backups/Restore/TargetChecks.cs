@@ -1,3 +1,4 @@
+using KvStore.Backups.Restore;
 using KvStore.Cli.Capacity;
 using KvStore.Cli.Nodes;
 using KvStore.Core.Buckets;

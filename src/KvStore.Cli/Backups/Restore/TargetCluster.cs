@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using System.Text.Json;
+using KvStore.Backups.Restore;
 using KvStore.Cli.Nodes;
 using KvStore.Cli.Output;
 using KvStore.Core.Buckets;

@@ -1,3 +1,4 @@
+using KvStore.Backups.Restore;
 using KvStore.Core.Buckets;
 using KvStore.Core.Calls;
 using KvStore.Core.Identity;

@@ -1,7 +1,7 @@
 using System.Collections.Concurrent;
 using System.Security.Cryptography;
 using KvStore.Backups.Full;
-using KvStore.Cli.Backups.Restore;
+using KvStore.Backups.Restore;
 using KvStore.Cli.Output;
 using KvStore.Cli.Transfer.Formats;
 using KvStore.Cli.Transfer.Keys;

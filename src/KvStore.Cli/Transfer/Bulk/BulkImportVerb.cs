@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using KvStore.Backups.Full;
+using KvStore.Backups.Restore;
 using KvStore.Cli.Backups;
 using KvStore.Cli.Backups.Restore;
 using KvStore.Cli.Capacity;

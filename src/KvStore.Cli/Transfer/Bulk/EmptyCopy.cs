@@ -1,6 +1,5 @@
 using KvStore.Backups.Full;
 using KvStore.Backups.Restore;
-using KvStore.Cli.Backups.Restore;
 using KvStore.Core.Causality;
 using KvStore.Core.Identity;
 using KvStore.Core.Placement;

@@ -1,6 +1,5 @@
 using KvStore.Backups.Full;
 using KvStore.Backups.Restore;
-using KvStore.Cli.Backups.Restore;
 using KvStore.Core.Placement;
 using KvStore.Simulator.Combined.Faults;
 using KvStore.Simulator.Worlds;

@@ -1,4 +1,4 @@
-using KvStore.Cli.Backups.Restore;
+using KvStore.Backups.Restore;
 using KvStore.Core.Placement;
 using KvStore.Simulator.Combined.Audits;
 using KvStore.Simulator.Combined.Faults;
