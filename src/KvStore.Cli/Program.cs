@@ -9,7 +9,7 @@ using KvStore.Cli.Output;
 using KvStore.Cli.Shell;
 using KvStore.Cli.ShellCompletion;
 using KvStore.Cli.Transfer;
-using KvStore.Cli.Transfer.Loading;
+using KvStore.Transfer.Loading;
 
 namespace KvStore.Cli;
 

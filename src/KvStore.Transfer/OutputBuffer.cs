@@ -1,6 +1,6 @@
 using System.Buffers;
 
-namespace KvStore.Cli.Transfer;
+namespace KvStore.Transfer;
 
 /// <summary>A buffer that passes its bytes on whenever it is full, so that one large key does not make it grow.</summary>
 /// <param name="fullBytes">The size at which it is full.</param>

@@ -1,7 +1,7 @@
 using System.Runtime.InteropServices;
 using KvStore.Data;
 
-namespace KvStore.Cli.Transfer;
+namespace KvStore.Transfer;
 
 /// <summary>A temporary file of records, which are first all added and then read in the same order. Not thread-safe.</summary>
 internal sealed class RecordFile : IDisposable

@@ -1,4 +1,4 @@
-namespace KvStore.Cli.Transfer;
+namespace KvStore.Transfer;
 
 /// <summary>
 /// Sorts records by their keys' bytes. Equal keys stay in the order in which they were added. All runs but the last are kept in

@@ -1,7 +1,7 @@
 using Akka.Actor;
 using KvStore.Storage;
 
-namespace KvStore.Cli.Transfer;
+namespace KvStore.Transfer;
 
 /// <summary>Thrown when an export or import cannot continue. The command adds the progress so far and how to resume.</summary>
 internal sealed class TransferAbortedException(string message) : Exception(message)

@@ -1,9 +1,10 @@
-using KvStore.Cli.Transfer.Formats;
-using KvStore.Cli.Transfer.Keys;
-using KvStore.Cli.Transfer.Loading;
+using KvStore.Cli.Transfer;
 using KvStore.Client;
 using KvStore.Redis.Commands;
 using KvStore.Redis.Commands.Codecs;
+using KvStore.Transfer.Formats;
+using KvStore.Transfer.Keys;
+using KvStore.Transfer.Loading;
 using static KvStore.Manual.LimitsPage;
 
 namespace KvStore.Cli;

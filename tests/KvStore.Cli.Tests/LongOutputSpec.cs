@@ -1,7 +1,7 @@
 using KvStore.Cli.Backups;
 using KvStore.Cli.Nodes;
-using KvStore.Cli.Transfer.Keys;
 using KvStore.Client;
+using KvStore.Transfer.Keys;
 
 namespace KvStore.Cli;
 

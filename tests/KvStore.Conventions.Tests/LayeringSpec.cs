@@ -16,6 +16,7 @@ public sealed partial class LayeringSpec
         ["KvStore.Backups.S3"] = ["KvStore.Backups"],
         ["KvStore.Wire"] = ["KvStore.Core"],
         ["KvStore.Upgrade"] = ["KvStore.Data", "KvStore.Redis.Commands", "KvStore.Wire"],
+        ["KvStore.Transfer"] = ["KvStore.Backups", "KvStore.Client"],
         ["KvStore.Transport"] = [],
         ["KvStore.Node"] =
         [
@@ -37,7 +38,7 @@ public sealed partial class LayeringSpec
         ["KvStore.Cli"] =
         [
             "KvStore.Backups", "KvStore.Backups.S3", "KvStore.Client", "KvStore.Data", "KvStore.DynamoDb.Tables",
-            "KvStore.Redis.Commands", "KvStore.Storage", "KvStore.Upgrade",
+            "KvStore.Redis.Commands", "KvStore.Storage", "KvStore.Transfer", "KvStore.Upgrade",
         ],
         ["KvStore.Console"] = [],
     };

@@ -1,5 +1,4 @@
 using Akka.Actor;
-using KvStore.Cli.Transfer.Keys;
 using KvStore.Core.Calls;
 using KvStore.Core.Causality;
 using KvStore.Core.Identity;
@@ -8,6 +7,7 @@ using KvStore.Data;
 using KvStore.Node.Listing;
 using KvStore.Simulator.Machines;
 using KvStore.Simulator.Worlds;
+using KvStore.Transfer.Keys;
 using KvStore.Wire;
 
 namespace KvStore.Simulator.Tests;

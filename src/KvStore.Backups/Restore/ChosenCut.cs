@@ -1,6 +1,5 @@
 using KvStore.Backups.Continuous;
 using KvStore.Backups.Full;
-using KvStore.Cli.Backups.Restore;
 using KvStore.Data;
 using KvStore.Storage;
 
@@ -130,9 +129,9 @@ internal sealed record ChosenCut(CutPlan Plan, long Stamp, DateTimeOffset? At)
             catalog.Intervals.Select(catalog.WithIdleTime).LastOrDefault(interval => interval.To.Time <= time)?.To,
             catalog.Intervals.FirstOrDefault(interval => interval.From.Time >= time)?.From,
         ];
-        var nearest = ends.OfType<Moment>().Select(end => TimeText.Exact(end.Time)).ToList();
+        var nearest = ends.OfType<Moment>().Select(end => ExactTime.Text(end.Time)).ToList();
         return new BackupException(
-            $"{TimeText.Exact(time)} cannot be restored; nothing was changed. "
+            $"{ExactTime.Text(time)} cannot be restored; nothing was changed. "
             + nearest switch
             {
                 [] => "--at needs a continuous backup (kv backup --follow), and --backup NAME chooses a single one. ",

@@ -1,6 +1,5 @@
 using KvStore.Backups.Continuous;
 using KvStore.Backups.Full;
-using KvStore.Cli.Backups.Restore;
 using KvStore.Core.Identity;
 using KvStore.Core.PartitionLogs;
 using KvStore.Core.Placement;
@@ -80,7 +79,7 @@ internal static class CutReplay
         var coverage = CutCoverage.Of(ring, disks.ToDictionary(disk => disk.Copy.Node, StateOf));
         return backup with
         {
-            Name = cut.At is { } time ? TimeText.Exact(time) : backup.Name,
+            Name = cut.At is { } time ? ExactTime.Text(time) : backup.Name,
             BegunAt = cut.At ?? backup.BegunAt,
             Ring = ring,
             Copies = [.. disks.Select(disk => disk.Copy)],

@@ -1,5 +1,4 @@
 using KvStore.Backups.Full;
-using KvStore.Cli;
 using KvStore.Core.Buckets;
 using KvStore.Core.Identity;
 using KvStore.Core.Placement;

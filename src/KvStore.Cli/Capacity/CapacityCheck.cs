@@ -4,13 +4,13 @@ using Akka.Actor;
 using KvStore.Cli.Commands;
 using KvStore.Cli.Nodes;
 using KvStore.Cli.Output;
-using KvStore.Cli.Transfer;
-using KvStore.Cli.Transfer.Keys;
-using KvStore.Cli.Transfer.Loading;
 using KvStore.Core.Binary;
 using KvStore.Core.Buckets;
 using KvStore.Core.Identity;
 using KvStore.Core.Placement;
+using KvStore.Transfer;
+using KvStore.Transfer.Keys;
+using KvStore.Transfer.Loading;
 
 namespace KvStore.Cli.Capacity;
 

@@ -1,5 +1,6 @@
 using System.Text.Json;
 using KvStore.Cli.Output;
+using KvStore.Transfer.Loading;
 
 namespace KvStore.Cli.Capacity;
 

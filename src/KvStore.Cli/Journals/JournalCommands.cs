@@ -5,7 +5,6 @@ using KvStore.Cli.Commands;
 using KvStore.Cli.Nodes;
 using KvStore.Cli.Output;
 using KvStore.Cli.Transfer;
-using KvStore.Cli.Transfer.Journals;
 using KvStore.Core.Identity;
 using KvStore.Core.Journals;
 

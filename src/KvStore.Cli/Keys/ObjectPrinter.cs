@@ -2,13 +2,13 @@ using System.Text.Json;
 using KvStore.Cli.Commands;
 using KvStore.Cli.Nodes;
 using KvStore.Cli.Output;
-using KvStore.Cli.Transfer;
 using KvStore.Client;
 using KvStore.Core.Identity;
 using KvStore.Core.Objects;
 using KvStore.Redis.Commands.Arrays;
 using KvStore.Redis.Commands.Calls;
 using KvStore.Redis.Commands.Streams;
+using KvStore.Transfer;
 
 namespace KvStore.Cli.Keys;
 

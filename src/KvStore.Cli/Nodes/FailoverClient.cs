@@ -1,5 +1,5 @@
 using System.Text.Json;
-using KvStore.Cli.Transfer.Loading;
+using KvStore.Transfer.Loading;
 
 namespace KvStore.Cli.Nodes;
 

@@ -1,3 +1,5 @@
+using KvStore.Transfer;
+
 namespace KvStore.Cli.Output;
 
 /// <summary>
@@ -28,6 +30,7 @@ internal sealed class FailureOutput(bool wantsJson)
     public static CliException? Of(Exception problem) => problem switch
     {
         CliException known => known,
+        TransferException transfer => new CliException(ExitCodeOf(transfer.Failure), problem.Message),
         Client.KvException { IsDenial: true } => new CliException(ExitCode.Failed, problem.Message),
         OutputClosedException => new CliException(
             ExitCode.Failed, "the output is incomplete, because its reader has closed it; nothing was changed."),
@@ -42,5 +45,12 @@ internal sealed class FailureOutput(bool wantsJson)
             $"a file could not be read or written: {problem.Message.TrimEnd('.')}. The command may have been partly applied. "
             + "Check that the disk is not full and that this user can write there, then try again."),
         _ => null,
+    };
+
+    private static int ExitCodeOf(TransferFailure failure) => failure switch
+    {
+        TransferFailure.Refused => ExitCode.Failed,
+        TransferFailure.WrongUsage => ExitCode.Usage,
+        _ => ExitCode.Unknown,
     };
 }

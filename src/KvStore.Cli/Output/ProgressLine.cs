@@ -1,11 +1,12 @@
 using System.Diagnostics;
+using KvStore.Transfer;
 
 namespace KvStore.Cli.Output;
 
 /// <summary>
 /// Shows the progress of a long operation on stderr: as one updating line on a terminal, otherwise as periodic lines.
 /// </summary>
-internal sealed class ProgressLine : IDisposable
+internal sealed class ProgressLine : IProgressLine, IDisposable
 {
     private readonly bool _isTerminal = !Console.IsErrorRedirected;
     private readonly Stopwatch _sinceShown = Stopwatch.StartNew();

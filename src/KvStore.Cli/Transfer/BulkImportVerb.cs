@@ -3,13 +3,15 @@ using KvStore.Backups.Full;
 using KvStore.Backups.Restore;
 using KvStore.Cli.Backups;
 using KvStore.Cli.Backups.Restore;
-using KvStore.Cli.Capacity;
 using KvStore.Cli.Commands;
 using KvStore.Cli.Output;
-using KvStore.Cli.Transfer.Keys;
 using KvStore.Core.Calls;
+using KvStore.Transfer;
+using KvStore.Transfer.Bulk;
+using KvStore.Transfer.Keys;
+using KvStore.Transfer.Loading;
 
-namespace KvStore.Cli.Transfer.Bulk;
+namespace KvStore.Cli.Transfer;
 
 /// <summary>kv import --into-backup: checks a file, and adds a backup with its keys to a folder. It contacts no node.</summary>
 internal sealed class BulkImportVerb(string destination, ImportOptions options, CancellationToken cancelled)
@@ -59,13 +61,14 @@ internal sealed class BulkImportVerb(string destination, ImportOptions options, 
         }
 
         using var import = new BulkImport(plan, survey) { ChecksSpace = !SkipsSpaceCheck };
-        var backup = await Explained(import, name, () =>
+        var backup = await Explained(import, name, async () =>
         {
             ImportOutput.Check(
                 plan, name, options.SkipsRefused, (progress, skipped) => import.Collect(progress, skipped, cancelled));
             RefuseStrongBuckets(plan, survey);
             if (!SkipsSpaceCheck && plan.Loads().Exists(MayExceedLimit)) CheckSizeLimits(CheckAgain(file, survey));
-            return import.Write(copies, writer, cancelled);
+            using var line = new ProgressLine();
+            return await import.Write(copies, writer, line, cancelled);
         });
         ImportOutput.Print(WantsJson, plan, import.Place, clock.Elapsed, backup);
         HttpVerb.Remark(

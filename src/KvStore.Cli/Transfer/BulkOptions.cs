@@ -1,9 +1,9 @@
 using System.CommandLine;
 using System.Text;
-using KvStore.Cli.Transfer.Formats;
-using KvStore.Cli.Transfer.Keys;
-using KvStore.Cli.Transfer.Loading;
 using KvStore.Core.Identity;
+using KvStore.Transfer.Formats;
+using KvStore.Transfer.Keys;
+using KvStore.Transfer.Loading;
 
 namespace KvStore.Cli.Transfer;
 

@@ -1,8 +1,10 @@
 using System.Buffers;
 using KvStore.Cli.Output;
-using KvStore.Cli.Transfer.Formats;
+using KvStore.Transfer;
+using KvStore.Transfer.Formats;
+using KvStore.Transfer.Keys;
 
-namespace KvStore.Cli.Transfer.Keys;
+namespace KvStore.Cli.Transfer;
 
 /// <summary>
 /// Writes an export to stdout. One row is held back so that the last row can be marked. The header is not flushed before the

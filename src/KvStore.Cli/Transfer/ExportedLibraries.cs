@@ -1,11 +1,12 @@
 using KvStore.Cli.Commands;
 using KvStore.Cli.Nodes;
-using KvStore.Cli.Transfer.Formats;
 using KvStore.Core.Accounts;
 using KvStore.Core.Buckets;
 using KvStore.Core.Placement;
+using KvStore.Transfer.Formats;
+using KvStore.Transfer.Keys;
 
-namespace KvStore.Cli.Transfer.Keys;
+namespace KvStore.Cli.Transfer;
 
 /// <summary>The function libraries in kv export. Only an RDB file can hold them.</summary>
 internal static class ExportedLibraries

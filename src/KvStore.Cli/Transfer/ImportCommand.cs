@@ -6,13 +6,13 @@ using KvStore.Cli.Capacity;
 using KvStore.Cli.Commands;
 using KvStore.Cli.Nodes;
 using KvStore.Cli.Output;
-using KvStore.Cli.Transfer.Bulk;
-using KvStore.Cli.Transfer.Formats;
-using KvStore.Cli.Transfer.Keys;
-using KvStore.Cli.Transfer.Loading;
-using KvStore.Cli.Transfer.Tables;
 using KvStore.Core.Accounts;
 using KvStore.Core.Placement;
+using KvStore.Transfer;
+using KvStore.Transfer.Formats;
+using KvStore.Transfer.Keys;
+using KvStore.Transfer.Loading;
+using KvStore.Transfer.Tables;
 
 namespace KvStore.Cli.Transfer;
 
@@ -163,7 +163,8 @@ internal sealed class ImportCommand
             var account = await OwnAccount.ForData(context);
             var target = ImportTarget.Of(ring, client.MaxValueBytes) with
             {
-                Account = account,
+                AccountName = account.Name,
+                Rights = account.Rights,
                 Clock = () => client.WallMilliseconds,
             };
             plan = new ImportPlan(file, options, target);
@@ -182,7 +183,7 @@ internal sealed class ImportCommand
                     client, new RetryPolicy(bulk.Timeout, grace.Ended), start.Session, options.KeepsExisting,
                     isAdmin: account.Rights.Role == Role.Admin, grace.Ended) { Buckets = ring.Buckets };
                 import = new Import(plan, ring, cluster, folder, start);
-                await import.Run(bulk.Rate, context.Cancelled);
+                using (var progress = new ProgressLine()) await import.Run(bulk.Rate, progress, context.Cancelled);
 
                 // Without the progress, a resume after a failure here would write all keys again.
                 var latest = await client.RequireRing(isFresh: true, grace.Ended);

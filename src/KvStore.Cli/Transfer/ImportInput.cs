@@ -1,6 +1,7 @@
 using KvStore.Data;
+using KvStore.Transfer.Keys;
 
-namespace KvStore.Cli.Transfer.Keys;
+namespace KvStore.Cli.Transfer;
 
 /// <summary>Opens the input of an import. The input is read more than once, so a pipe is copied to a temporary file.</summary>
 internal static class ImportInput

@@ -1,9 +1,9 @@
 using KvStore.Cli.Commands;
 using KvStore.Cli.Output;
-using KvStore.Cli.Transfer.Formats;
-using KvStore.Cli.Transfer.Keys;
-using KvStore.Cli.Transfer.Loading;
 using KvStore.Redis.Commands.Dumps;
+using KvStore.Transfer.Formats;
+using KvStore.Transfer.Keys;
+using KvStore.Transfer.Loading;
 
 namespace KvStore.Cli.Transfer;
 

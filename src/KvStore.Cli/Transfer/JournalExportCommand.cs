@@ -3,9 +3,10 @@ using System.Globalization;
 using KvStore.Cli.Commands;
 using KvStore.Cli.Nodes;
 using KvStore.Cli.Output;
-using KvStore.Cli.Transfer.Keys;
+using KvStore.Transfer.Journals;
+using KvStore.Transfer.Keys;
 
-namespace KvStore.Cli.Transfer.Journals;
+namespace KvStore.Cli.Transfer;
 
 /// <summary>kv journal export: copies a journal into the tables of Akka.Persistence.Sql.</summary>
 internal sealed class JournalExportCommand

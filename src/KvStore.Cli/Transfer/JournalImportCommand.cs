@@ -4,11 +4,14 @@ using KvStore.Cli.Capacity;
 using KvStore.Cli.Commands;
 using KvStore.Cli.Nodes;
 using KvStore.Cli.Output;
-using KvStore.Cli.Transfer.Formats;
-using KvStore.Cli.Transfer.Keys;
 using KvStore.Core.Journals;
+using KvStore.Transfer;
+using KvStore.Transfer.Formats;
+using KvStore.Transfer.Journals;
+using KvStore.Transfer.Keys;
+using KvStore.Transfer.Loading;
 
-namespace KvStore.Cli.Transfer.Journals;
+namespace KvStore.Cli.Transfer;
 
 /// <summary>kv journal import: copies the tables of Akka.Persistence.Sql into a new journal.</summary>
 internal sealed class JournalImportCommand

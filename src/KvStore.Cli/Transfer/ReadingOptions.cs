@@ -1,5 +1,5 @@
 using System.CommandLine;
-using KvStore.Cli.Transfer.Formats;
+using KvStore.Transfer.Formats;
 
 namespace KvStore.Cli.Transfer;
 

@@ -4,9 +4,11 @@ using KvStore.Cli.Journals;
 using KvStore.Cli.Nodes;
 using KvStore.Cli.Output;
 using KvStore.Client;
+using KvStore.Transfer;
+using KvStore.Transfer.Journals;
 using Npgsql;
 
-namespace KvStore.Cli.Transfer.Journals;
+namespace KvStore.Cli.Transfer;
 
 /// <summary>The options that kv journal import and kv journal export share.</summary>
 internal sealed class SqlJournalOptions

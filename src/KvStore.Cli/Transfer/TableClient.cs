@@ -2,14 +2,13 @@ using System.Text.Json;
 using KvStore.Cli.Nodes;
 using KvStore.Cli.Output;
 using KvStore.Core.RollingUpgrade;
+using KvStore.Transfer;
+using KvStore.Transfer.Tables;
 
-namespace KvStore.Cli.Transfer.Tables;
+namespace KvStore.Cli.Transfer;
 
-/// <summary>
-/// Uses a cluster's DynamoDB tables through the HTTP API, which is open even if the DynamoDB port is not. A request that does not
-/// succeed in time throws a <see cref="TransferAbortedException"/>. Thread-safe.
-/// </summary>
-internal sealed class TableClient(FailoverClient nodes, CancellationToken cancelled) : IDisposable
+/// <summary>Uses a cluster's tables through the HTTP API, which is open even if the DynamoDB port is not. Thread-safe.</summary>
+internal sealed class TableClient(FailoverClient nodes, CancellationToken cancelled) : ITableStore, IDisposable
 {
     public string Cluster => nodes.Status.Text("cluster");
 
@@ -17,7 +16,7 @@ internal sealed class TableClient(FailoverClient nodes, CancellationToken cancel
         new(await FailoverClient.Open(context.Cluster, timeout, context.Cancelled), context.Cancelled);
 
     /// <summary>Returns the first clause of a request's error. The rest is not true of a whole export or import.</summary>
-    public static string ReasonOf(CliException problem) => problem.Message.Split([". ", "; "], StringSplitOptions.None)[0];
+    public static string ReasonOf(Exception problem) => problem.Message.Split([". ", "; "], StringSplitOptions.None)[0];
 
     /// <summary>Returns the names of the tables that the account may read, in order.</summary>
     public async Task<List<string>> List()
@@ -36,25 +35,21 @@ internal sealed class TableClient(FailoverClient nodes, CancellationToken cancel
 
     public async Task<JsonElement> Describe(string table) => (await Send(HttpMethod.Get, PathOf(table))).GetProperty("table");
 
-    /// <summary>Creates a table unless it exists, and returns its description.</summary>
     public Task<JsonElement> Create(string table, JsonElement definition, bool isDryRun) =>
         Put(table, definition, isDryRun ? "?dry_run=true" : "");
 
-    /// <summary>Like <see cref="Create"/>. From cluster version 7, the table is CREATING until <see cref="Activate"/>.</summary>
     public Task<JsonElement> CreateForImport(string table, JsonElement definition) =>
         Put(table, definition, Version7.HidesUnfinishedTables(nodes.Status.Number("level")) ? "?creating=true" : "");
 
     public Task Activate(string table) =>
         Send(HttpMethod.Post, $"{PathOf(table)}/items?activate=true", """{"items":[]}"""u8.ToArray());
 
-    /// <summary>Reads a page with a consistent read. <c>Next</c> is empty after the last page.</summary>
     public async Task<(List<JsonElement> Items, string Next)> Scan(string table, string after, int limit)
     {
         var page = await Send(HttpMethod.Get, $"{PathOf(table)}/items?consistent=true&limit={limit}&after={after}");
         return ([.. page.Items("items")], page.Text("next"));
     }
 
-    /// <summary>Puts items, given as JSON, and returns how many were kept instead, and how many of those were equal.</summary>
     public async Task<(int Kept, int Equal)> Write(
         TargetTable table, IEnumerable<string> items, bool keepsExisting, bool isCreating)
     {
@@ -83,7 +78,11 @@ internal sealed class TableClient(FailoverClient nodes, CancellationToken cancel
                 node => node.Send(method, $"/v1/tables{path}", body is null ? null : new ByteArrayContent(body), cancelled),
                 cancelled);
         }
-        catch (CliException problem) when (problem.ExitCode != ExitCode.Failed)
+        catch (CliException problem) when (problem.ExitCode == ExitCode.Failed)
+        {
+            throw new TransferException(TransferFailure.Refused, problem.Message);
+        }
+        catch (CliException problem)
         {
             throw new TransferAbortedException(ReasonOf(problem));
         }

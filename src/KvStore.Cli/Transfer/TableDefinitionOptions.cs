@@ -1,8 +1,9 @@
 using System.CommandLine;
 using System.Text.Json;
 using KvStore.DynamoDb.Tables.Values;
+using KvStore.Transfer.Tables;
 
-namespace KvStore.Cli.Transfer.Tables;
+namespace KvStore.Cli.Transfer;
 
 /// <summary>The options of kv import that define a missing DynamoDB table, and the types of attributes.</summary>
 internal sealed class TableDefinitionOptions

@@ -3,11 +3,13 @@ using System.Text.Json;
 using KvStore.Cli.Commands;
 using KvStore.Cli.Nodes;
 using KvStore.Cli.Output;
-using KvStore.Cli.Transfer.Formats;
-using KvStore.Cli.Transfer.Keys;
-using KvStore.Cli.Transfer.Loading;
+using KvStore.Transfer;
+using KvStore.Transfer.Formats;
+using KvStore.Transfer.Keys;
+using KvStore.Transfer.Loading;
+using KvStore.Transfer.Tables;
 
-namespace KvStore.Cli.Transfer.Tables;
+namespace KvStore.Cli.Transfer;
 
 /// <summary>kv export with --table or --all-tables: DynamoDB tables, as JSON lines.</summary>
 internal sealed class TableExportVerb(VerbContext context, string path, BulkOptions.Chosen bulk, bool isPlain, bool overwrites)
@@ -31,7 +33,7 @@ internal sealed class TableExportVerb(VerbContext context, string path, BulkOpti
                 $"warning: the cluster has {ProgressLine.Count(names.Count, "DynamoDB table")} "
                 + $"({string.Join(", ", names.Take(NamedInWarning))}{(names.Count > NamedInWarning ? ", ..." : "")}). {Advice}");
         }
-        catch (Exception problem) when (problem is TransferAbortedException or CliException)
+        catch (Exception problem) when (problem is TransferAbortedException or TransferException or CliException)
         {
             HttpVerb.Remark($"warning: the cluster may have DynamoDB tables. {Advice}");
         }
@@ -53,7 +55,7 @@ internal sealed class TableExportVerb(VerbContext context, string path, BulkOpti
         {
             var tables = await Chosen(cluster);
             var job = WorkFolder.Fingerprint(
-                new { cluster.Cluster, tables = tables.Select(table => table.Text("TableId")), isPlain, isCompressed });
+                new { cluster.Cluster, tables = tables.Select(table => table.MemberText("TableId")), isPlain, isCompressed });
             var writer = new RowWriter(RowFormat.Jsonl, isPlain, IsStream);
             using IExportOutput output = IsStream
                 ? new ExportStream(Console.OpenStandardOutput(), writer)
@@ -61,12 +63,13 @@ internal sealed class TableExportVerb(VerbContext context, string path, BulkOpti
             if (bulk.Unfinished == ResumeMode.Resume)
                 HttpVerb.Remark($"resuming after {ProgressLine.Count(output.Start.Keys, "item")}");
             hasBegun = true;
+            using var progress = new ProgressLine();
             end = await new TableExport(cluster, tables, output)
             {
                 IsPlain = isPlain, IsCompressed = isCompressed, IsMarked = IsStream && !isPlain,
-            }.Run(bulk.Rate, context.Cancelled);
+            }.Run(bulk.Rate, progress, context.Cancelled);
         }
-        catch (CliException problem) when (hasBegun)
+        catch (TransferException problem) when (hasBegun)
         {
             throw Unfinished($"{TableClient.ReasonOf(problem).TrimEnd('.')}.", "--restart");
         }
@@ -96,7 +99,7 @@ internal sealed class TableExportVerb(VerbContext context, string path, BulkOpti
         foreach (var name in bulk.Tables.Count > 0 ? bulk.Tables : names)
         {
             var table = await cluster.Describe(name);
-            var status = table.Text("TableStatus");
+            var status = table.MemberText("TableStatus");
             if (status is not ("CREATING" or "DELETING"))
             {
                 tables.Add(table);

@@ -3,12 +3,14 @@ using KvStore.Cli.Capacity;
 using KvStore.Cli.Commands;
 using KvStore.Cli.Nodes;
 using KvStore.Cli.Output;
-using KvStore.Cli.Transfer.Formats;
-using KvStore.Cli.Transfer.Loading;
 using KvStore.Core.Buckets;
 using KvStore.DynamoDb.Tables;
+using KvStore.Transfer;
+using KvStore.Transfer.Formats;
+using KvStore.Transfer.Loading;
+using KvStore.Transfer.Tables;
 
-namespace KvStore.Cli.Transfer.Tables;
+namespace KvStore.Cli.Transfer;
 
 /// <summary>kv import of DynamoDB items: checks the whole input, creates the missing tables, and writes the items.</summary>
 internal sealed class TableImportVerb(
@@ -31,10 +33,14 @@ internal sealed class TableImportVerb(
             using var folder = WorkFolder.OfImport(new { content = input.Hashes(), options, cluster.Cluster, plan.Refused });
             var saved = folder.Load<TableImportPosition>(bulk.Unfinished, $"an earlier import of {name}");
             if (saved is null && bulk.Unfinished != ResumeMode.Restart) RefuseUnfinishedTables(plan);
-            run = new TableImportRun(plan, cluster, folder, options.KeepsExisting);
+            run = new TableImportRun(plan, cluster, folder, options.KeepsExisting)
+            {
+                OnResume = done => HttpVerb.Remark($"resuming after {ProgressLine.Count(done, "item")}"),
+            };
             try
             {
-                await run.Run(saved, bulk.Rate, context.Cancelled);
+                using var progress = new ProgressLine();
+                await run.Run(saved, bulk.Rate, progress, context.Cancelled);
             }
             catch (Exception problem) when (ReasonOf(problem) is { } reason)
             {
@@ -58,7 +64,7 @@ internal sealed class TableImportVerb(
             + "or add --restart to write these items and activate the table.");
     }
 
-    private static string? ReasonOf(Exception problem) => problem is CliException refusal
+    private static string? ReasonOf(Exception problem) => problem is TransferException refusal
         ? $"{TableClient.ReasonOf(refusal).TrimEnd('.')}."
         : TransferAbortedException.ReasonOf(problem);
 

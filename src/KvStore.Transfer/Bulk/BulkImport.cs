@@ -2,14 +2,13 @@ using System.Collections.Concurrent;
 using System.Security.Cryptography;
 using KvStore.Backups.Full;
 using KvStore.Backups.Restore;
-using KvStore.Cli.Output;
-using KvStore.Cli.Transfer.Formats;
-using KvStore.Cli.Transfer.Keys;
 using KvStore.Core.Causality;
 using KvStore.Core.Identity;
 using KvStore.Core.Placement;
+using KvStore.Transfer.Formats;
+using KvStore.Transfer.Keys;
 
-namespace KvStore.Cli.Transfer.Bulk;
+namespace KvStore.Transfer.Bulk;
 
 /// <summary>
 /// Makes a backup that has the keys of a file, from the backup of an empty cluster
@@ -62,7 +61,7 @@ internal sealed class BulkImport : IDisposable
     }
 
     /// <summary>Reads the file, checks it, and keeps its keys in temporary files.</summary>
-    public ReadDiagnostics Collect(ProgressLine progress, Action<string> skipped, CancellationToken cancelled)
+    public ReadDiagnostics Collect(IProgressLine progress, Action<string> skipped, CancellationToken cancelled)
     {
         var space = ChecksSpace ? new TemporarySpace() : null;
         return _plan.Collect(Place.Began, Take, progress, skipped, cancelled);
@@ -75,7 +74,8 @@ internal sealed class BulkImport : IDisposable
     }
 
     /// <summary>Writes the keys of a file without mistakes. Returns the name of the new backup.</summary>
-    public async Task<string> Write(IReadOnlyList<EmptyCopy> copies, BackupWriter writer, CancellationToken cancelled)
+    public async Task<string> Write(
+        IReadOnlyList<EmptyCopy> copies, BackupWriter writer, IProgressLine progress, CancellationToken cancelled)
     {
         // This removes no backup, only the files that an interrupted import has left.
         writer.Prune(keep: int.MaxValue);
@@ -83,7 +83,7 @@ internal sealed class BulkImport : IDisposable
         var dots = new ImportedDots(Incarnation.Of(importer, start: 1, serial: 1));
         using var own = new OwnRecords();
         var backup = new ImportedBackup(writer, copies, cancelled);
-        var tally = await WritePartitions(dots, own, backup, cancelled);
+        var tally = await WritePartitions(dots, own, backup, progress, cancelled);
         _plan.LeaveOutRepeated(tally.Repeated);
         Place = Place with { Keys = tally.Keys, Rows = tally.Values, Expired = tally.Expired };
         var filled = copies.Select(copy => backup.Complete(copy, own, dots.Reserved)).OrderBy(copy => copy.Node).ToList();
@@ -106,9 +106,8 @@ internal sealed class BulkImport : IDisposable
     public void Dispose() => _collected.Dispose();
 
     private async Task<ImportTally> WritePartitions(
-        ImportedDots dots, OwnRecords own, ImportedBackup backup, CancellationToken cancelled)
+        ImportedDots dots, OwnRecords own, ImportedBackup backup, IProgressLine progress, CancellationToken cancelled)
     {
-        using var progress = new ProgressLine();
         var gate = new Lock();
         var tally = new ImportTally();
         var slices = new ConcurrentQueue<int>(Enumerable.Range(0, _collected.Slices));

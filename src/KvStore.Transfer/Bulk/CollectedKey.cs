@@ -1,9 +1,9 @@
 using System.Buffers.Binary;
 using System.Text;
-using KvStore.Cli.Transfer.Keys;
 using KvStore.Core.Identity;
+using KvStore.Transfer.Keys;
 
-namespace KvStore.Cli.Transfer.Bulk;
+namespace KvStore.Transfer.Bulk;
 
 /// <summary>What the file has for a key, and the form of <see cref="CollectedKey.Content"/>.</summary>
 internal enum CollectedKind : byte

@@ -1,9 +1,9 @@
-using KvStore.Cli.Transfer.Keys;
 using KvStore.Core.Identity;
 using KvStore.Core.Objects;
 using KvStore.Core.Placement;
+using KvStore.Transfer.Keys;
 
-namespace KvStore.Cli.Transfer.Bulk;
+namespace KvStore.Transfer.Bulk;
 
 /// <summary>
 /// Keeps every occurrence of a key in temporary files, while the file is checked. One thread adds all entries. After that, each

@@ -8,7 +8,7 @@ using KvStore.Data;
 using KvStore.Storage;
 using KvStore.Storage.Vfs;
 
-namespace KvStore.Cli.Transfer.Bulk;
+namespace KvStore.Transfer.Bulk;
 
 /// <summary>
 /// One node's disk at the cut of a backup, in memory. Immutable after <see cref="Read"/>.

@@ -1,7 +1,7 @@
 using KvStore.Core.Counting;
 using KvStore.Core.Identity;
 
-namespace KvStore.Cli.Transfer.Bulk;
+namespace KvStore.Transfer.Bulk;
 
 /// <summary>What a bulk import, or one of its threads, has stored and left out. Not thread-safe.</summary>
 internal sealed class ImportTally

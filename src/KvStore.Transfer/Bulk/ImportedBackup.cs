@@ -7,7 +7,7 @@ using KvStore.Storage;
 using KvStore.Storage.Format;
 using KvStore.Storage.Ingestion;
 
-namespace KvStore.Cli.Transfer.Bulk;
+namespace KvStore.Transfer.Bulk;
 
 /// <summary>
 /// Writes the tables of a bulk import into a folder of backups, and makes a copy for each node of them. Partitions may be added

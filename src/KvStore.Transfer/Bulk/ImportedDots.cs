@@ -1,7 +1,7 @@
 using KvStore.Core.Causality;
 using KvStore.Core.Identity;
 
-namespace KvStore.Cli.Transfer.Bulk;
+namespace KvStore.Transfer.Bulk;
 
 /// <summary>Hands out the dots of an import in ranges, so that neighboring keys have similar ones. Thread-safe.</summary>
 /// <param name="writer">An incarnation of no node.</param>

@@ -4,7 +4,7 @@ using KvStore.Core.Cells;
 using KvStore.Core.Identity;
 using KvStore.Data;
 
-namespace KvStore.Cli.Transfer.Bulk;
+namespace KvStore.Transfer.Bulk;
 
 /// <summary>Keeps the pages of the large object that is being imported in a temporary file. Not thread-safe.</summary>
 /// <param name="holder">A placeholder in the object's state, which each primary's id replaces later.</param>

@@ -1,12 +1,12 @@
-using KvStore.Cli.Transfer.Keys;
 using KvStore.Core.Buckets;
 using KvStore.Core.Causality;
 using KvStore.Core.Cells;
 using KvStore.Core.Identity;
 using KvStore.Core.Objects;
 using KvStore.Core.Replication;
+using KvStore.Transfer.Keys;
 
-namespace KvStore.Cli.Transfer.Bulk;
+namespace KvStore.Transfer.Bulk;
 
 /// <summary>
 /// Turns the entries of a file into the states that a replica would store if it had written them. Not thread-safe.

@@ -1,10 +1,10 @@
 using System.Runtime.InteropServices;
-using KvStore.Cli.Transfer.Keys;
 using KvStore.Core.Identity;
 using KvStore.Data;
+using KvStore.Transfer.Keys;
 using Microsoft.Win32.SafeHandles;
 
-namespace KvStore.Cli.Transfer.Bulk;
+namespace KvStore.Transfer.Bulk;
 
 /// <summary>
 /// Keeps the entries of objects that have several in a temporary file, so that they need not be sorted. One thread adds all

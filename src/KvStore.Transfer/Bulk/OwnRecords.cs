@@ -3,7 +3,7 @@ using KvStore.Core.Causality;
 using KvStore.Core.Identity;
 using KvStore.Data;
 
-namespace KvStore.Cli.Transfer.Bulk;
+namespace KvStore.Transfer.Bulk;
 
 /// <summary>
 /// Keeps the records of partitions that go into each primary's own tables in a temporary file: the summaries, and the states of

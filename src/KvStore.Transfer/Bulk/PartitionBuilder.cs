@@ -5,7 +5,7 @@ using KvStore.Core.Objects;
 using KvStore.Core.Placement;
 using KvStore.Data;
 
-namespace KvStore.Cli.Transfer.Bulk;
+namespace KvStore.Transfer.Bulk;
 
 /// <summary>
 /// Turns collected keys into the records that a replica would store, one partition at a time. Each thread has its own.

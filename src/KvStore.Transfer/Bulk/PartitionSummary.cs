@@ -9,7 +9,7 @@ using KvStore.Core.Placement;
 using KvStore.Core.Replication;
 using KvStore.Data;
 
-namespace KvStore.Cli.Transfer.Bulk;
+namespace KvStore.Transfer.Bulk;
 
 /// <summary>Computes what a replica would otherwise have to scan the imported keys of a partition for. Not thread-safe.</summary>
 /// <param name="partition">The partition.</param>

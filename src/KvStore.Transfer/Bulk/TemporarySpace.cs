@@ -1,7 +1,6 @@
-using KvStore.Cli.Output;
-using KvStore.Cli.Transfer.Keys;
+using KvStore.Transfer.Keys;
 
-namespace KvStore.Cli.Transfer.Bulk;
+namespace KvStore.Transfer.Bulk;
 
 /// <summary>Keeps the temporary files of a bulk import from filling their disk. Not thread-safe.</summary>
 internal sealed class TemporarySpace
@@ -14,18 +13,18 @@ internal sealed class TemporarySpace
 
     private long _granted = StepBytes;
 
-    /// <exception cref="CliException">There is less free space.</exception>
+    /// <exception cref="TransferException">There is less free space.</exception>
     public static void Require(long bytes)
     {
         var free = new DriveInfo(Path.GetTempPath()).AvailableFreeSpace;
         if (free >= bytes) return;
-        throw new CliException(
-            ExitCode.Failed,
-            $"sorting the keys needs more space in {Path.GetTempPath()}: at least {ByteSize.Text(bytes)}, and "
-            + $"{ByteSize.Text(free)} are free; nothing was written. Set TMPDIR to a larger disk, or add --skip-space-check.");
+        throw new TransferException(
+            TransferFailure.Refused,
+            $"sorting the keys needs more space in {Path.GetTempPath()}: at least {bytes >> 20:N0} MiB, and "
+            + $"{free >> 20:N0} MiB are free; nothing was written. Set TMPDIR to a larger disk, or add --skip-space-check.");
     }
 
-    /// <exception cref="CliException">The disk is almost full.</exception>
+    /// <exception cref="TransferException">The disk is almost full.</exception>
     public void Use(ImportEntry entry)
     {
         _granted -= entry.Bytes + entry.Rows[0].Key.Length + RecordBytes;

@@ -1,6 +1,6 @@
 using System.Text;
 
-namespace KvStore.Cli.Transfer.Formats;
+namespace KvStore.Transfer.Formats;
 
 /// <summary>
 /// Reads a file as text from its start, and rejects an unterminated row before it exhausts memory. The file is left open.

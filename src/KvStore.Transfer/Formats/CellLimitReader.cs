@@ -1,4 +1,4 @@
-namespace KvStore.Cli.Transfer.Formats;
+namespace KvStore.Transfer.Formats;
 
 /// <summary>
 /// Passes a CSV text to the parser, and stops at a row with too many cells. The parser would allocate memory for all of them

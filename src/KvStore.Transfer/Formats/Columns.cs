@@ -1,4 +1,4 @@
-namespace KvStore.Cli.Transfer.Formats;
+namespace KvStore.Transfer.Formats;
 
 /// <summary>The columns of a row, in output order.</summary>
 internal enum Column

@@ -1,6 +1,6 @@
 using System.Text.RegularExpressions;
 
-namespace KvStore.Cli.Transfer.Formats;
+namespace KvStore.Transfer.Formats;
 
 /// <summary>
 /// The layout of a CSV file, detected from its header: the first line that has the required columns when split by one of the

@@ -1,4 +1,4 @@
-namespace KvStore.Cli.Transfer.Formats;
+namespace KvStore.Transfer.Formats;
 
 /// <summary>
 /// Adapts a text to CsvHelper, which would drop a U+FEFF that begins the first cell, and accepts only ASCII separators.

@@ -1,4 +1,4 @@
-namespace KvStore.Cli.Transfer.Formats;
+namespace KvStore.Transfer.Formats;
 
 /// <summary>The rows below the header of a CSV file.</summary>
 internal sealed class CsvRowReader : RowReader

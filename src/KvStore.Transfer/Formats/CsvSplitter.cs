@@ -1,7 +1,7 @@
 using System.Text.RegularExpressions;
 using CsvHelper;
 
-namespace KvStore.Cli.Transfer.Formats;
+namespace KvStore.Transfer.Formats;
 
 /// <summary>Splits the rows of a CSV text into cells. The text stays open.</summary>
 internal sealed class CsvSplitter : IDisposable

@@ -1,6 +1,6 @@
 using System.Text.Json;
 
-namespace KvStore.Cli.Transfer.Formats;
+namespace KvStore.Transfer.Formats;
 
 /// <summary>
 /// The column names that Redis dump tools use. They apply only to dumps, because in other files a field such as "hash" means

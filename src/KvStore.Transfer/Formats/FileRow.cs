@@ -6,7 +6,7 @@ using KvStore.Core.Objects;
 using KvStore.Redis.Commands.Dumps;
 using KvStore.Redis.Commands.Streams;
 
-namespace KvStore.Cli.Transfer.Formats;
+namespace KvStore.Transfer.Formats;
 
 /// <summary>One row of an export file: one value of a key, or some members of its object.</summary>
 /// <param name="Bucket">The bucket, or null if the file names none.</param>

@@ -1,6 +1,6 @@
 using System.Buffers;
 
-namespace KvStore.Cli.Transfer.Formats;
+namespace KvStore.Transfer.Formats;
 
 /// <summary>Serializes the rows of an export in one format.</summary>
 internal interface IRowWriter

@@ -1,6 +1,6 @@
 using System.Text.Json.Serialization;
 
-namespace KvStore.Cli.Transfer.Formats;
+namespace KvStore.Transfer.Formats;
 
 /// <summary>The user's description of an input file. Null properties are detected from the file.</summary>
 internal sealed record InputOptions

@@ -1,6 +1,6 @@
 using System.Text.Json;
 
-namespace KvStore.Cli.Transfer.Formats;
+namespace KvStore.Transfer.Formats;
 
 /// <summary>Parses a row in any <see cref="JsonLayout"/>. A non-string value is imported as its raw JSON text.</summary>
 internal sealed class JsonCells(JsonLayout layout, Columns columns, ReadDiagnostics diagnostics)

@@ -1,7 +1,7 @@
 using System.Text;
 using System.Text.Json;
 
-namespace KvStore.Cli.Transfer.Formats;
+namespace KvStore.Transfer.Formats;
 
 /// <summary>Reads the rows of one JSON array or one object of keys. A position is the number of an entry.</summary>
 internal sealed class JsonEntryReader(TextReader text, JsonLayout layout, JsonCells cells) : RowReader

@@ -1,7 +1,7 @@
 using System.Text;
 using System.Text.Json;
 
-namespace KvStore.Cli.Transfer.Formats;
+namespace KvStore.Transfer.Formats;
 
 /// <summary>A whole JSON value, a bracket, or a property's name with its colon.</summary>
 /// <param name="Type">The type of its first token.</param>

@@ -1,7 +1,7 @@
 using System.Text;
 using System.Text.Json;
 
-namespace KvStore.Cli.Transfer.Formats;
+namespace KvStore.Transfer.Formats;
 
 /// <summary>The arrangement of rows in a JSON file.</summary>
 internal enum JsonLayout

@@ -1,4 +1,4 @@
-namespace KvStore.Cli.Transfer.Formats;
+namespace KvStore.Transfer.Formats;
 
 /// <summary>Reads JSON Lines in any encoding.</summary>
 internal sealed class JsonRowReader(BoundedText text, JsonCells cells) : RowReader

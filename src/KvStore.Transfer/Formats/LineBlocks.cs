@@ -1,7 +1,7 @@
 using System.Buffers;
 using System.Text;
 
-namespace KvStore.Cli.Transfer.Formats;
+namespace KvStore.Transfer.Formats;
 
 /// <summary>Cuts a UTF-8 file into blocks of whole lines, which end with CR, LF or both. Not thread-safe.</summary>
 internal sealed class LineBlocks

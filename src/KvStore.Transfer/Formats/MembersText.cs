@@ -5,7 +5,7 @@ using System.Text.Json;
 using KvStore.Core.Objects;
 using KvStore.Redis.Commands.Arrays;
 
-namespace KvStore.Cli.Transfer.Formats;
+namespace KvStore.Transfer.Formats;
 
 /// <summary>
 /// Converts a row's members to and from JSON: an array for a list or set, an object for a hash or sorted set. Fields with

@@ -3,7 +3,7 @@ using System.Text.Json;
 using System.Text.Unicode;
 using KvStore.Core.Identity;
 
-namespace KvStore.Cli.Transfer.Formats;
+namespace KvStore.Transfer.Formats;
 
 /// <summary>
 /// Parses the most common lines of JSON without decoding them: a string's key and value, and perhaps its bucket, type and expiry

@@ -5,7 +5,7 @@ using KvStore.Data;
 using KvStore.Redis.Commands.Dumps;
 using KvStore.Redis.Commands.Scripts;
 
-namespace KvStore.Cli.Transfer.Formats;
+namespace KvStore.Transfer.Formats;
 
 /// <summary>
 /// Serializes rows as an RDB file. A key is written when its last row is known. Of its siblings, the latest is written, which

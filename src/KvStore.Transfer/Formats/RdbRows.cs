@@ -2,7 +2,7 @@ using KvStore.Core.Identity;
 using KvStore.Core.Objects;
 using KvStore.Redis.Commands.Dumps;
 
-namespace KvStore.Cli.Transfer.Formats;
+namespace KvStore.Transfer.Formats;
 
 /// <summary>
 /// Reads the keys of an RDB file as rows. As in an export, an object is split into numbered rows, so it is never entirely in

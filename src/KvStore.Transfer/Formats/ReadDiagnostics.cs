@@ -1,7 +1,7 @@
 using KvStore.Core.Identity;
 using KvStore.Redis.Commands.Dumps;
 
-namespace KvStore.Cli.Transfer.Formats;
+namespace KvStore.Transfer.Formats;
 
 /// <summary>Collects the errors found in an input file, and notes on how it was interpreted.</summary>
 /// <param name="skip">Receives each rejected key, which then is not an error. If null, a rejected key fails the file.</param>

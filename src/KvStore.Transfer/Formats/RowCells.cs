@@ -6,7 +6,7 @@ using System.Text.Unicode;
 using KvStore.Core.Identity;
 using KvStore.Core.Objects;
 
-namespace KvStore.Cli.Transfer.Formats;
+namespace KvStore.Transfer.Formats;
 
 /// <summary>The text cells of a row, common to CSV and JSON. A missing column is null.</summary>
 internal sealed partial class RowCells

@@ -1,6 +1,6 @@
 using System.Text;
 
-namespace KvStore.Cli.Transfer.Formats;
+namespace KvStore.Transfer.Formats;
 
 /// <summary>Reads the rows of a file in any format. An invalid row is skipped and reported to the diagnostics.</summary>
 internal abstract class RowReader : IDisposable

@@ -3,7 +3,7 @@ using System.Text;
 using System.Text.Encodings.Web;
 using System.Text.Json;
 
-namespace KvStore.Cli.Transfer.Formats;
+namespace KvStore.Transfer.Formats;
 
 /// <summary>Serializes rows as UTF-8.</summary>
 /// <param name="format">The output format.</param>

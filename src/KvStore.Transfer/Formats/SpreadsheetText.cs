@@ -1,6 +1,6 @@
 using System.Text.RegularExpressions;
 
-namespace KvStore.Cli.Transfer.Formats;
+namespace KvStore.Transfer.Formats;
 
 /// <summary>
 /// Decides which text must be escaped so that a spreadsheet does not convert it. Conversions depend on the program and locale, so

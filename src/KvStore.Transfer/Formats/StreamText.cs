@@ -4,7 +4,7 @@ using KvStore.Core.Objects;
 using KvStore.Redis.Commands.Dumps;
 using KvStore.Redis.Commands.Streams;
 
-namespace KvStore.Cli.Transfer.Formats;
+namespace KvStore.Transfer.Formats;
 
 /// <summary>Converts the items of a stream to and from JSON objects, which differ in the fields that they have.</summary>
 internal static class StreamText

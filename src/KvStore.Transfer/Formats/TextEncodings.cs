@@ -1,6 +1,6 @@
 using System.Text;
 
-namespace KvStore.Cli.Transfer.Formats;
+namespace KvStore.Transfer.Formats;
 
 /// <summary>Chooses the encoding of a file: that of its byte order mark, or else the requested one, or UTF-8.</summary>
 internal static class TextEncodings

@@ -1,7 +1,7 @@
 using System.Buffers;
 using System.Text;
 
-namespace KvStore.Cli.Transfer.Formats;
+namespace KvStore.Transfer.Formats;
 
 /// <summary>
 /// Reads JSON lines in UTF-8, the usual format of large files. Other threads parse the plain rows of the next few blocks.

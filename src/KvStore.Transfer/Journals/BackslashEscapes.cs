@@ -1,6 +1,6 @@
 using System.Text;
 
-namespace KvStore.Cli.Transfer.Journals;
+namespace KvStore.Transfer.Journals;
 
 /// <summary>The escapes of <see cref="CellSyntax.Escaped"/>.</summary>
 internal static class BackslashEscapes

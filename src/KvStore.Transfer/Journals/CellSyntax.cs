@@ -1,4 +1,4 @@
-namespace KvStore.Cli.Transfer.Journals;
+namespace KvStore.Transfer.Journals;
 
 /// <summary>How a database's tool has written the special characters of a cell.</summary>
 internal enum CellSyntax

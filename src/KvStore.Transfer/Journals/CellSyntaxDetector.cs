@@ -1,6 +1,6 @@
-using KvStore.Cli.Transfer.Formats;
+using KvStore.Transfer.Formats;
 
-namespace KvStore.Cli.Transfer.Journals;
+namespace KvStore.Transfer.Journals;
 
 /// <summary>
 /// Finds the <see cref="CellSyntax"/> of tab-separated files, which tools write in all three ways. It judges all files of a

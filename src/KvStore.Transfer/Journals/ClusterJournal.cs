@@ -1,4 +1,3 @@
-using KvStore.Cli.Transfer.Loading;
 using KvStore.Client;
 using KvStore.Client.Journals;
 using KvStore.Core.Buckets;
@@ -7,8 +6,9 @@ using KvStore.Core.Journals;
 using KvStore.Core.Placement;
 using KvStore.Core.Rows;
 using KvStore.Core.SortedRows;
+using KvStore.Transfer.Loading;
 
-namespace KvStore.Cli.Transfer.Journals;
+namespace KvStore.Transfer.Journals;
 
 /// <summary>
 /// The journal that an import or an export works on. Requests are repeated while a node restarts, and fail if the bucket is

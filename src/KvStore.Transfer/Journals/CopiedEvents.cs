@@ -1,6 +1,6 @@
 using KvStore.Core.Journals;
 
-namespace KvStore.Cli.Transfer.Journals;
+namespace KvStore.Transfer.Journals;
 
 /// <summary>
 /// Checks that an unfinished import has come from the same source. Another database can have the same ids with higher sequence

@@ -1,6 +1,6 @@
 using KvStore.Core.Identity;
 
-namespace KvStore.Cli.Transfer.Journals;
+namespace KvStore.Transfer.Journals;
 
 /// <summary>
 /// Each index has its own order of concurrent events, and SQL has one. This postpones events so that those which a projection has

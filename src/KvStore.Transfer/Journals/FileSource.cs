@@ -1,10 +1,10 @@
-using KvStore.Cli.Capacity;
-using KvStore.Cli.Transfer.Formats;
 using KvStore.Core.Identity;
 using KvStore.Core.Journals;
 using KvStore.Core.Rows;
+using KvStore.Transfer.Formats;
+using KvStore.Transfer.Loading;
 
-namespace KvStore.Cli.Transfer.Journals;
+namespace KvStore.Transfer.Journals;
 
 /// <summary>Reads a journal from a folder with a file for each table, whose rows may be in any order.</summary>
 internal sealed class FileSource : ISqlSource

@@ -2,7 +2,7 @@ using System.Globalization;
 using System.Text;
 using KvStore.Storage.Vfs;
 
-namespace KvStore.Cli.Transfer.Journals;
+namespace KvStore.Transfer.Journals;
 
 /// <summary>Writes a CSV file for each table. The files get their names at the commit, the journal's last.</summary>
 /// <param name="folder">Where they go.</param>

@@ -1,8 +1,8 @@
-using KvStore.Cli.Capacity;
 using KvStore.Core.Identity;
 using KvStore.Core.Journals;
+using KvStore.Transfer.Loading;
 
-namespace KvStore.Cli.Transfer.Journals;
+namespace KvStore.Transfer.Journals;
 
 /// <summary>The rows of an SQL journal at one moment. Not thread-safe.</summary>
 internal interface ISqlSource : IDisposable

@@ -1,4 +1,4 @@
-namespace KvStore.Cli.Transfer.Journals;
+namespace KvStore.Transfer.Journals;
 
 /// <summary>Receives the tables of an export, one after another. Nothing is kept without a commit. Not thread-safe.</summary>
 internal interface ISqlTarget : IDisposable

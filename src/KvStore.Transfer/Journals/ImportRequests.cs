@@ -1,9 +1,9 @@
-using KvStore.Cli.Transfer.Loading;
 using KvStore.Core.Identity;
 using KvStore.Core.Journals;
 using KvStore.Core.SortedRows;
+using KvStore.Transfer.Loading;
 
-namespace KvStore.Cli.Transfer.Journals;
+namespace KvStore.Transfer.Journals;
 
 /// <summary>Sends the changes of one run of an import. Each may be repeated. Thread-safe.</summary>
 internal sealed class ImportRequests(ClusterJournal journal, long run)

@@ -2,7 +2,7 @@ using KvStore.Core.Identity;
 using KvStore.Core.Journals;
 using KvStore.Core.Rows;
 
-namespace KvStore.Cli.Transfer.Journals;
+namespace KvStore.Transfer.Journals;
 
 /// <summary>Pairs the ids and snapshots of a source with those of the journal, in bounded memory. Not thread-safe.</summary>
 internal sealed class JournalComparison : IDisposable

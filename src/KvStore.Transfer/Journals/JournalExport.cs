@@ -1,10 +1,10 @@
 using System.Security.Cryptography;
-using KvStore.Cli.Transfer.Formats;
-using KvStore.Cli.Transfer.Loading;
 using KvStore.Core.Identity;
 using KvStore.Core.Journals;
+using KvStore.Transfer.Formats;
+using KvStore.Transfer.Loading;
 
-namespace KvStore.Cli.Transfer.Journals;
+namespace KvStore.Transfer.Journals;
 
 /// <summary>
 /// One run of kv journal export. It only reads the journal.

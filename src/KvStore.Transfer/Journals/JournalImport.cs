@@ -1,8 +1,8 @@
-using KvStore.Cli.Transfer.Loading;
 using KvStore.Core.Journals;
 using KvStore.Core.SortedRows;
+using KvStore.Transfer.Loading;
 
-namespace KvStore.Cli.Transfer.Journals;
+namespace KvStore.Transfer.Journals;
 
 /// <summary>
 /// One run of kv journal import, which makes the journal equal to the source.

@@ -2,7 +2,7 @@ using KvStore.Core.Identity;
 using KvStore.Core.Journals;
 using KvStore.Core.Rows;
 
-namespace KvStore.Cli.Transfer.Journals;
+namespace KvStore.Transfer.Journals;
 
 /// <summary>
 /// Reads all events of a journal for an export. Imported events come first, by their orderings. The others follow the index of

@@ -1,6 +1,6 @@
 using Npgsql;
 
-namespace KvStore.Cli.Transfer.Journals;
+namespace KvStore.Transfer.Journals;
 
 /// <summary>One transaction on a journal's tables in PostgreSQL. Disposal rolls it back. Not thread-safe.</summary>
 internal sealed class PostgresDatabase : IDisposable
@@ -103,7 +103,7 @@ internal sealed class PostgresDatabase : IDisposable
         {
             // The message may repeat the password.
         }
-        throw new CliException(
-            ExitCode.Usage, "--postgres needs a connection string such as Host=db;Database=app;Username=app. Nothing was done.");
+        throw new TransferException(
+            TransferFailure.WrongUsage, "--postgres needs a connection string such as Host=db;Database=app;Username=app. Nothing was done.");
     }
 }

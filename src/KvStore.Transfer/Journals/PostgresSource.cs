@@ -1,9 +1,9 @@
-using KvStore.Cli.Capacity;
 using KvStore.Core.Identity;
 using KvStore.Core.Journals;
+using KvStore.Transfer.Loading;
 using Npgsql;
 
-namespace KvStore.Cli.Transfer.Journals;
+namespace KvStore.Transfer.Journals;
 
 /// <summary>Reads a journal from one snapshot of a PostgreSQL database, which it owns. It blocks no writer.</summary>
 internal sealed class PostgresSource(PostgresDatabase database) : ISqlSource

@@ -1,7 +1,7 @@
 using Npgsql;
 using NpgsqlTypes;
 
-namespace KvStore.Cli.Transfer.Journals;
+namespace KvStore.Transfer.Journals;
 
 /// <summary>Fills the tables that Akka.Persistence.Sql has created, in one transaction of a database that it owns.</summary>
 internal sealed class PostgresTarget(PostgresDatabase database, bool replaces) : ISqlTarget
@@ -64,8 +64,8 @@ internal sealed class PostgresTarget(PostgresDatabase database, bool replaces) :
         }
         catch (Exception problem) when (problem is NpgsqlException or OperationCanceledException)
         {
-            throw new CliException(
-                ExitCode.Unknown, $"the export may or may not be committed: {problem.Message}. Run it again with --replace.");
+            throw new TransferException(
+                TransferFailure.Unknown, $"the export may or may not be committed: {problem.Message}. Run it again with --replace.");
         }
     }
 

@@ -2,7 +2,7 @@ using System.Text;
 using KvStore.Core.Identity;
 using KvStore.Core.Rows;
 
-namespace KvStore.Cli.Transfer.Journals;
+namespace KvStore.Transfer.Journals;
 
 /// <summary>
 /// Finds names that a journal keeps apart, and that the default collations of MySQL or SQL Server treat as one. They differ only

@@ -3,7 +3,7 @@ using KvStore.Core.Binary;
 using KvStore.Core.Identity;
 using KvStore.Core.Journals;
 
-namespace KvStore.Cli.Transfer.Journals;
+namespace KvStore.Transfer.Journals;
 
 /// <summary>Sorts names, each with a plain value and bytes, in temporary files. Not thread-safe.</summary>
 /// <param name="runBytes">The memory for sorting, which must exceed the size of any record.</param>

@@ -1,9 +1,9 @@
 using System.Globalization;
-using KvStore.Cli.Transfer.Formats;
 using KvStore.Core.Identity;
 using KvStore.Core.Journals;
+using KvStore.Transfer.Formats;
 
-namespace KvStore.Cli.Transfer.Journals;
+namespace KvStore.Transfer.Journals;
 
 /// <summary>Parses the cells of one row, as the tools of PostgreSQL, SQL Server, MySQL and SQLite write them.</summary>
 /// <param name="cells">The row.</param>

@@ -1,8 +1,8 @@
 using System.Text;
 using System.Text.RegularExpressions;
-using KvStore.Cli.Transfer.Formats;
+using KvStore.Transfer.Formats;
 
-namespace KvStore.Cli.Transfer.Journals;
+namespace KvStore.Transfer.Journals;
 
 /// <summary>A table that a database's tool has saved as delimited text with a header.</summary>
 internal sealed partial class SqlFile

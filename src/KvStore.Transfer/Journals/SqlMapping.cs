@@ -1,4 +1,4 @@
-namespace KvStore.Cli.Transfer.Journals;
+namespace KvStore.Transfer.Journals;
 
 /// <summary>Recognizes the tables and columns of a journal by their names, without regard to case and punctuation.</summary>
 /// <param name="Names">The user's names for TABLE or TABLE.COLUMN. An empty one says that it is not used.</param>

@@ -1,4 +1,4 @@
-namespace KvStore.Cli.Transfer.Journals;
+namespace KvStore.Transfer.Journals;
 
 /// <summary>
 /// A table of Akka.Persistence.Sql. It and each column have the name of the default mapping, and then those of the mappings for

@@ -1,9 +1,9 @@
 using System.Text;
-using KvStore.Cli.Transfer.Formats;
 using KvStore.Core.Identity;
 using KvStore.Core.Journals;
+using KvStore.Transfer.Formats;
 
-namespace KvStore.Cli.Transfer.Journals;
+namespace KvStore.Transfer.Journals;
 
 /// <summary>Converts the values of SQL rows, and refuses those that exceed the journal's limits.</summary>
 internal static class SqlValues

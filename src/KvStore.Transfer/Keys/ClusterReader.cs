@@ -1,5 +1,3 @@
-using KvStore.Cli.Transfer.Formats;
-using KvStore.Cli.Transfer.Loading;
 using KvStore.Client;
 using KvStore.Client.Requests;
 using KvStore.Core.Buckets;
@@ -14,9 +12,11 @@ using KvStore.Redis.Commands;
 using KvStore.Redis.Commands.Calls;
 using KvStore.Redis.Commands.Dumps;
 using KvStore.Redis.Commands.Scripts;
+using KvStore.Transfer.Formats;
+using KvStore.Transfer.Loading;
 using KvStore.Wire;
 
-namespace KvStore.Cli.Transfer.Keys;
+namespace KvStore.Transfer.Keys;
 
 /// <summary>Reads keys with all their values and expiry times. Thread-safe.</summary>
 internal sealed class ClusterReader(KvClient client, RetryPolicy retries, CancellationToken cancelled)

@@ -1,4 +1,3 @@
-using KvStore.Cli.Transfer.Loading;
 using KvStore.Client;
 using KvStore.Client.Requests;
 using KvStore.Core.Buckets;
@@ -11,8 +10,9 @@ using KvStore.Core.StrongCalls;
 using KvStore.Redis.Commands;
 using KvStore.Redis.Commands.Strings;
 using KvStore.Redis.Commands.Transactions;
+using KvStore.Transfer.Loading;
 
-namespace KvStore.Cli.Transfer.Keys;
+namespace KvStore.Transfer.Keys;
 
 /// <summary>
 /// Writes imported rows to the cluster. A write's request id consists of the import's session and the row's line, also after a

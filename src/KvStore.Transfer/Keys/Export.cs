@@ -1,18 +1,17 @@
-using KvStore.Cli.Output;
-using KvStore.Cli.Transfer.Formats;
-using KvStore.Cli.Transfer.Loading;
 using KvStore.Core.Buckets;
 using KvStore.Core.Identity;
 using KvStore.Core.Placement;
+using KvStore.Transfer.Formats;
+using KvStore.Transfer.Loading;
 
-namespace KvStore.Cli.Transfer.Keys;
+namespace KvStore.Transfer.Keys;
 
 /// <summary>
 /// Writes the contents of each key (docs/internals/export-and-import.md#export). It takes them from pages of states where it can.
 /// Otherwise it lists the bucket in token order, and reads each key. Ring changes affect neither order.
 /// </summary>
 internal sealed class Export(
-    ClusterReader cluster, IReadOnlyList<BucketDefinition> buckets, IExportOutput output, ProgressLine progress)
+    ClusterReader cluster, IReadOnlyList<BucketDefinition> buckets, IExportOutput output, IProgressLine progress)
 {
     private ExportPosition _place = output.Start;
 

@@ -1,9 +1,9 @@
 using System.Buffers;
-using KvStore.Cli.Transfer.Formats;
-using KvStore.Cli.Transfer.Loading;
 using KvStore.Storage.Vfs;
+using KvStore.Transfer.Formats;
+using KvStore.Transfer.Loading;
 
-namespace KvStore.Cli.Transfer.Keys;
+namespace KvStore.Transfer.Keys;
 
 /// <summary>
 /// Writes an export to a file. Rows accumulate in the directory FILE.unfinished. Invariants: (1) the file gets its final name
@@ -97,8 +97,8 @@ internal sealed class ExportFile : IExportOutput
         _folder.Dispose();
     }
 
-    private static CliException Refused(string what, string advice) =>
-        new(ExitCode.Failed, $"{what}; nothing was done. {advice}");
+    private static TransferException Refused(string what, string advice) =>
+        new(TransferFailure.Refused, $"{what}; nothing was done. {advice}");
 
     private void Open(string name, Saved? saved)
     {

@@ -2,7 +2,7 @@ using System.Diagnostics;
 using System.Runtime.InteropServices;
 using KvStore.Transport.Processes;
 
-namespace KvStore.Cli.Transfer.Keys;
+namespace KvStore.Transfer.Keys;
 
 /// <summary>
 /// Checks the type and owner of a path without following links. .NET does not report the owner or distinguish devices and pipes

@@ -1,6 +1,6 @@
-using KvStore.Cli.Transfer.Formats;
+using KvStore.Transfer.Formats;
 
-namespace KvStore.Cli.Transfer.Keys;
+namespace KvStore.Transfer.Keys;
 
 /// <summary>The destination of an export's rows.</summary>
 internal interface IExportOutput : IDisposable

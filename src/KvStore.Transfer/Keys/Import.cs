@@ -1,14 +1,12 @@
-using KvStore.Cli.Backups.Restore;
-using KvStore.Cli.Output;
-using KvStore.Cli.Transfer.Formats;
-using KvStore.Cli.Transfer.Loading;
 using KvStore.Core.Buckets;
 using KvStore.Core.Calls;
 using KvStore.Core.Identity;
 using KvStore.Core.Objects;
 using KvStore.Core.Placement;
+using KvStore.Transfer.Formats;
+using KvStore.Transfer.Loading;
 
-namespace KvStore.Cli.Transfer.Keys;
+namespace KvStore.Transfer.Keys;
 
 /// <summary>
 /// Writes the keys of a validated file. Invariants: (1) the session is on disk before the first write; (2) the saved progress
@@ -36,8 +34,9 @@ internal sealed class Import(ImportPlan plan, Ring ring, ClusterWriter cluster, 
 
     /// <summary>Writes the remaining keys, and saves the progress.</summary>
     /// <param name="rate">The limit on keys per second, or null.</param>
+    /// <param name="line">Shows the progress.</param>
     /// <param name="stop">Ends the run once the keys that it has begun are written.</param>
-    public async Task Run(int? rate, CancellationToken stop)
+    public async Task Run(int? rate, IProgressLine line, CancellationToken stop)
     {
         var first = Place;
 
@@ -52,9 +51,9 @@ internal sealed class Import(ImportPlan plan, Ring ring, ClusterWriter cluster, 
         using var loader = new Loader<ImportPosition, Written>(WindowSize.OfKeys, _progress, Count, rate)
         {
             Limit = limit,
-            Describe = Describe,
+            Display = (line, Describe),
         };
-        var remaining = Remaining(Entries(loader.Line, stop), stop);
+        var remaining = Remaining(Entries(line, stop), stop);
         await loader.Run(() => SendAll(loader, remaining, limit, isPaced: rate is not null));
     }
 
@@ -121,7 +120,7 @@ internal sealed class Import(ImportPlan plan, Ring ring, ClusterWriter cluster, 
         return names.Length > 0 && ImportOrder.Suits(plan, ring) ? names : null;
     }
 
-    private IEnumerable<ImportEntry> Entries(ProgressLine progress, CancellationToken stop)
+    private IEnumerable<ImportEntry> Entries(IProgressLine progress, CancellationToken stop)
     {
         if (Place.Sorted is not { } names) return plan.Entries(Place.Began);
         var read = 0L;

@@ -1,10 +1,10 @@
-using KvStore.Cli.Transfer.Formats;
 using KvStore.Core.Buckets;
 using KvStore.Core.Identity;
 using KvStore.Core.Objects;
 using KvStore.Core.Replication;
+using KvStore.Transfer.Formats;
 
-namespace KvStore.Cli.Transfer.Keys;
+namespace KvStore.Transfer.Keys;
 
 /// <summary>
 /// One key of an input file, with its target bucket and its values, newest last. A large object spans several consecutive

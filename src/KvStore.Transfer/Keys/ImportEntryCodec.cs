@@ -1,9 +1,9 @@
-using KvStore.Cli.Transfer.Formats;
 using KvStore.Core.Binary;
 using KvStore.Core.Identity;
 using KvStore.Core.Objects;
+using KvStore.Transfer.Formats;
 
-namespace KvStore.Cli.Transfer.Keys;
+namespace KvStore.Transfer.Keys;
 
 /// <summary>Encodes the key and rows of an <see cref="ImportEntry"/> for a temporary file.</summary>
 internal static class ImportEntryCodec

@@ -3,7 +3,7 @@ using KvStore.Core.Buckets;
 using KvStore.Core.Identity;
 using KvStore.Core.Placement;
 
-namespace KvStore.Cli.Transfer.Keys;
+namespace KvStore.Transfer.Keys;
 
 /// <summary>
 /// Puts the small keys of an import into the order in which nodes store them, so that their batches are sorted ranges. All other

@@ -1,8 +1,5 @@
 using System.Collections;
 using System.Runtime.InteropServices;
-using KvStore.Cli.Capacity;
-using KvStore.Cli.Output;
-using KvStore.Cli.Transfer.Formats;
 using KvStore.Core.Accounts;
 using KvStore.Core.Buckets;
 using KvStore.Core.Calls;
@@ -10,8 +7,10 @@ using KvStore.Core.Identity;
 using KvStore.Core.Journals;
 using KvStore.Core.Objects;
 using KvStore.Redis.Commands.Dumps;
+using KvStore.Transfer.Formats;
+using KvStore.Transfer.Loading;
 
-namespace KvStore.Cli.Transfer.Keys;
+namespace KvStore.Transfer.Keys;
 
 /// <summary>The options that determine how an import interprets its file.</summary>
 internal sealed record ImportOptions(InputOptions Reading, KeySelection Filter)
@@ -70,7 +69,7 @@ internal sealed class ImportPlan(Stream file, ImportOptions options, ImportTarge
     /// <param name="progress">Displays the progress.</param>
     /// <param name="skipped">Receives each key skipped because of <see cref="ImportOptions.SkipsRefused"/>.</param>
     /// <param name="cancelled">Cancels the check.</param>
-    public ReadDiagnostics Check(ProgressLine progress, Action<string> skipped, CancellationToken cancelled)
+    public ReadDiagnostics Check(IProgressLine progress, Action<string> skipped, CancellationToken cancelled)
     {
         using var keys = new RepeatedKeys();
         var refused = new List<int>();
@@ -98,7 +97,7 @@ internal sealed class ImportPlan(Stream file, ImportOptions options, ImportTarge
     /// <param name="skipped">Receives each key skipped because of <see cref="ImportOptions.SkipsRefused"/>.</param>
     /// <param name="cancelled">Cancels the check.</param>
     public ReadDiagnostics Collect(
-        long now, Action<ImportEntry, bool> take, ProgressLine progress, Action<string> skipped, CancellationToken cancelled)
+        long now, Action<ImportEntry, bool> take, IProgressLine progress, Action<string> skipped, CancellationToken cancelled)
     {
         var diagnostics = new ReadDiagnostics(options.SkipsRefused ? skipped : null);
         var absent = options.Filter.Buckets.ToHashSet();
@@ -370,7 +369,7 @@ internal sealed class ImportPlan(Stream file, ImportOptions options, ImportTarge
         }
         return !isNew ? null
             : name.IsReserved ? $"Bucket '{name}' is reserved for internal use. Use another one."
-            : target.Account.Refusal(Access.InBucket(Role.Write, name)) is { } denied ? denied
+            : target.Rights.Refusal(target.AccountName, Access.InBucket(Role.Write, name)) is { } denied ? denied
             : target.Bucket(name) is null
                 ? $"There is no bucket '{name}'. Create it (kv bucket create {name}), or name another one with --into."
             : null;
@@ -379,11 +378,11 @@ internal sealed class ImportPlan(Stream file, ImportOptions options, ImportTarge
     /// <summary>Returns the right that the account lacks for this key, or null. A denied bucket is reported elsewhere.</summary>
     private string? DenialOf(ImportEntry entry)
     {
-        var (name, rights) = target.Account;
+        var rights = target.Rights;
         var first = entry.Rows[0];
         if (rights.Role == Role.Admin || !rights.Allows(Access.InBucket(Role.Write, entry.Bucket))) return null;
         if (!rights.Allows(Access.ToKey(Role.Write, entry.Bucket, first.Key.Span)))
-            return $"Account '{name}' may not write this key. Use another account, or --match.";
+            return $"Account '{target.AccountName}' may not write this key. Use another account, or --match.";
         if (options.KeepsExisting && first.Type == ObjectType.Bytes && entry.Rows.Count > 1)
             return "Only an admin can import siblings with --keep-existing. Use another account, or --latest-sibling.";
         var overridesTtl = target.Bucket(entry.Bucket) is { } bucket && entry.OverridesTtlOf(bucket);

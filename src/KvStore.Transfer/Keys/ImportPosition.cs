@@ -1,7 +1,7 @@
 using System.Security.Cryptography;
-using KvStore.Cli.Transfer.Loading;
+using KvStore.Transfer.Loading;
 
-namespace KvStore.Cli.Transfer.Keys;
+namespace KvStore.Transfer.Keys;
 
 /// <summary>The progress of an import.</summary>
 /// <param name="Session">The session in the request ids of its writes.</param>

@@ -1,4 +1,4 @@
-namespace KvStore.Cli.Transfer.Keys;
+namespace KvStore.Transfer.Keys;
 
 /// <summary>What has happened to a key since an import began.</summary>
 internal enum KeyHistory

@@ -1,6 +1,6 @@
 using KvStore.Core.Identity;
 
-namespace KvStore.Cli.Transfer.Keys;
+namespace KvStore.Transfer.Keys;
 
 /// <summary>Thrown before the first row of a collection that was replaced during every attempt to read it.</summary>
 internal sealed class KeyKeepsChangingException(BucketKey key)

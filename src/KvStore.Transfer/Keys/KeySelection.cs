@@ -2,7 +2,7 @@ using System.Text;
 using KvStore.Core.Calls;
 using KvStore.Core.Identity;
 
-namespace KvStore.Cli.Transfer.Keys;
+namespace KvStore.Transfer.Keys;
 
 /// <summary>
 /// Selects the keys that are in any of the buckets and match any of the patterns. An empty list matches everything.

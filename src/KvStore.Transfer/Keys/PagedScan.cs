@@ -2,7 +2,7 @@ using System.Globalization;
 using KvStore.Core.Calls;
 using KvStore.Core.Identity;
 
-namespace KvStore.Cli.Transfer.Keys;
+namespace KvStore.Transfer.Keys;
 
 /// <summary>
 /// Reads a bucket in pages of states, from several partitions at once, and returns their pages in turn. A key never changes its

@@ -5,7 +5,7 @@ using System.Text;
 using KvStore.Core.Identity;
 using KvStore.Data;
 
-namespace KvStore.Cli.Transfer.Keys;
+namespace KvStore.Transfer.Keys;
 
 /// <summary>
 /// Finds the keys that occur again later in a file. Stores a hash of each key on disk, and compares the hashes in several passes

@@ -1,14 +1,14 @@
 using System.Collections.Concurrent;
-using KvStore.Cli.Transfer.Loading;
 using KvStore.Client;
 using KvStore.Client.Requests;
 using KvStore.Core.Buckets;
 using KvStore.Core.Calls;
 using KvStore.Core.Identity;
 using KvStore.Core.Placement;
+using KvStore.Transfer.Loading;
 using KvStore.Wire;
 
-namespace KvStore.Cli.Transfer.Keys;
+namespace KvStore.Transfer.Keys;
 
 /// <summary>Requests pages of states, each from a primary of its partition, which saves a transfer. Thread-safe.</summary>
 internal sealed class StatePageReader(KvClient client, RetryPolicy retries, CancellationToken cancelled)

@@ -1,4 +1,4 @@
-namespace KvStore.Cli.Transfer.Loading;
+namespace KvStore.Transfer.Loading;
 
 /// <summary>The size of a batch, or of one of its elements.</summary>
 /// <param name="Count">The values, items or rows.</param>

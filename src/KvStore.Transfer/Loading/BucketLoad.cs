@@ -1,7 +1,7 @@
 using KvStore.Core.Buckets;
 using KvStore.Core.Identity;
 
-namespace KvStore.Cli.Capacity;
+namespace KvStore.Transfer.Loading;
 
 /// <summary>What a restore or an import is about to write into one bucket.</summary>
 /// <param name="Name">The bucket in the cluster.</param>

@@ -1,7 +1,7 @@
 using System.IO.Compression;
 using KvStore.Core.Objects;
 
-namespace KvStore.Cli.Capacity;
+namespace KvStore.Transfer.Loading;
 
 /// <summary>Adds up data to be written, and compresses samples to estimate its size on disk. Not thread-safe.</summary>
 internal sealed class DataVolume

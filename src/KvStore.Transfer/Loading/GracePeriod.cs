@@ -1,4 +1,4 @@
-namespace KvStore.Cli.Transfer.Loading;
+namespace KvStore.Transfer.Loading;
 
 /// <summary>
 /// Lets the writes in flight finish after Ctrl-C, so that the saved progress says exactly what was written. Thread-safe.

@@ -1,7 +1,7 @@
+using System.Text.Encodings.Web;
 using System.Text.Json;
-using KvStore.Cli.Output;
 
-namespace KvStore.Cli.Transfer.Loading;
+namespace KvStore.Transfer.Loading;
 
 /// <summary>
 /// The keys or items that an interrupted run may have written, and whose history the cluster does not show. The lists are files,
@@ -9,6 +9,8 @@ namespace KvStore.Cli.Transfer.Loading;
 /// </summary>
 internal sealed class ImportDoubts(WorkFolder folder)
 {
+    private static readonly JsonSerializerOptions Readable = new() { Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping };
+
     private readonly Lock _gate = new();
 
     /// <summary>Those that were absent, and have been written. A client may have deleted them.</summary>
@@ -35,7 +37,7 @@ internal sealed class ImportDoubts(WorkFolder folder)
 
     private void Add(string path, object name)
     {
-        var line = JsonSerializer.Serialize(name, Json.Readable);
+        var line = JsonSerializer.Serialize(name, Readable);
         lock (_gate) File.AppendAllLines(path, [line]);
     }
 }

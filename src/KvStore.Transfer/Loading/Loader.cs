@@ -1,6 +1,4 @@
-using KvStore.Cli.Output;
-
-namespace KvStore.Cli.Transfer.Loading;
+namespace KvStore.Transfer.Loading;
 
 /// <summary>
 /// Sends the writes of an import or a restore, many at a time, and records its progress. The caller forms the writes, and repeats
@@ -21,10 +19,8 @@ internal sealed class Loader<TPosition, TResult>(
     /// <summary>For writes that a resumed run must not simply repeat; otherwise null.</summary>
     public SendLimit? Limit { get; init; }
 
-    /// <summary>Returns the text of the <see cref="Line"/> after an acknowledged write; null to show none.</summary>
-    public Func<TPosition, TResult, string>? Describe { get; init; }
-
-    public ProgressLine Line { get; } = new();
+    /// <summary>Where to show the progress, and its text after an acknowledged write; null to show none.</summary>
+    public (IProgressLine Line, Func<TPosition, TResult, string> TextOf)? Display { get; init; }
 
     private RequestWindow<TResult> Window => field ??= new(size, Acknowledge);
 
@@ -57,11 +53,7 @@ internal sealed class Loader<TPosition, TResult>(
         Window.Add(weight, write());
     }
 
-    public void Dispose()
-    {
-        _pace?.Dispose();
-        Line.Dispose();
-    }
+    public void Dispose() => _pace?.Dispose();
 
     private async Task SendAndFinish(Func<Task> sendAll)
     {
@@ -78,6 +70,6 @@ internal sealed class Loader<TPosition, TResult>(
     private async Task Acknowledge(TResult result)
     {
         await progress.Advance(advance(progress.Position, result));
-        if (Describe is not null && Line.IsDue) Line.Show(Describe(progress.Position, result));
+        if (Display is { Line.IsDue: true } display) display.Line.Show(display.TextOf(progress.Position, result));
     }
 }

@@ -1,6 +1,6 @@
 using System.Diagnostics;
 
-namespace KvStore.Cli.Transfer.Loading;
+namespace KvStore.Transfer.Loading;
 
 /// <summary>The position from which an interrupted import or restore resumes. Not thread-safe.</summary>
 /// <param name="start">The position at which this run begins.</param>

@@ -1,7 +1,7 @@
 using System.Threading.RateLimiting;
 using KvStore.Core;
 
-namespace KvStore.Cli.Transfer.Loading;
+namespace KvStore.Transfer.Loading;
 
 /// <summary>Limits the number of keys or items per second. It serves one caller at a time.</summary>
 internal sealed class RateLimit : IDisposable

@@ -1,6 +1,6 @@
 using System.Runtime.ExceptionServices;
 
-namespace KvStore.Cli.Transfer.Loading;
+namespace KvStore.Transfer.Loading;
 
 /// <summary>
 /// Keeps many requests in flight and delivers their results in start order, so that a single position describes the progress. Not

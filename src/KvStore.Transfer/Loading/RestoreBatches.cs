@@ -1,6 +1,6 @@
-using KvStore.Core.Requests.Calls;
+using KvStore.Core.Calls;
 
-namespace KvStore.Cli.Transfer.Loading;
+namespace KvStore.Transfer.Loading;
 
 /// <summary>Groups the keys of a restore or a large import into the batches that a partition's leader stores.</summary>
 internal static class RestoreBatches

@@ -4,7 +4,7 @@ using KvStore.Wire;
 using Polly;
 using Polly.Retry;
 
-namespace KvStore.Cli.Transfer.Loading;
+namespace KvStore.Transfer.Loading;
 
 /// <summary>
 /// Repeats an idempotent request until it succeeds or times out, because a node may restart during a long run. An attempt that

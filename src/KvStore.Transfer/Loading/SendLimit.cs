@@ -1,6 +1,6 @@
-using KvStore.Cli.Transfer.Keys;
+using KvStore.Transfer.Keys;
 
-namespace KvStore.Cli.Transfer.Loading;
+namespace KvStore.Transfer.Loading;
 
 /// <summary>
 /// Bounds the keys or items that an import may have sent. The bound is saved before they are sent, so that a resumed import knows

@@ -1,4 +1,4 @@
-namespace KvStore.Cli.Transfer.Loading;
+namespace KvStore.Transfer.Loading;
 
 /// <summary>The most that a <see cref="RequestWindow{T}"/> has in flight.</summary>
 /// <param name="Requests">The number of requests.</param>

@@ -1,11 +1,11 @@
 using System.Diagnostics;
 using System.Security.Cryptography;
 using System.Text.Json;
-using KvStore.Cli.Transfer.Keys;
 using KvStore.Storage;
 using KvStore.Storage.Vfs;
+using KvStore.Transfer.Keys;
 
-namespace KvStore.Cli.Transfer.Loading;
+namespace KvStore.Transfer.Loading;
 
 /// <summary>
 /// The directory in which an unfinished export or import saves its progress. It is private to its owner and locked by one process
@@ -36,18 +36,18 @@ internal sealed class WorkFolder : IDisposable
         {
             Files.CreateDirectory(path);
             if (!FileKinds.IsOwnFolder(path))
-                throw new CliException(
-                    ExitCode.Failed, $"{path} is a link, or belongs to another user; nothing was done. {advice}");
+                throw new TransferException(
+                    TransferFailure.Refused, $"{path} is a link, or belongs to another user; nothing was done. {advice}");
             _lock = Files.Lock(PathOf(Lock));
         }
         catch (StoreLockedException)
         {
-            throw new CliException(
-                ExitCode.Failed, "another kv is working on the same file; nothing was done. Wait until it has ended.");
+            throw new TransferException(
+                TransferFailure.Refused, "another kv is working on the same file; nothing was done. Wait until it has ended.");
         }
         catch (StorageIOException problem)
         {
-            throw new CliException(ExitCode.Failed, $"{problem.Message.TrimEnd('.')}; nothing was done. {advice}");
+            throw new TransferException(TransferFailure.Refused, $"{problem.Message.TrimEnd('.')}; nothing was done. {advice}");
         }
     }
 
@@ -82,8 +82,8 @@ internal sealed class WorkFolder : IDisposable
     {
         if (!HasProgress || unfinished == ResumeMode.Restart) return null;
         if (unfinished == ResumeMode.Refuse)
-            throw new CliException(
-                ExitCode.Failed,
+            throw new TransferException(
+                TransferFailure.Refused,
                 $"{run} is not finished; nothing was done. Add --resume to continue it, or --restart to start again.");
         try
         {
@@ -91,8 +91,8 @@ internal sealed class WorkFolder : IDisposable
         }
         catch (JsonException)
         {
-            throw new CliException(
-                ExitCode.Failed, $"{PathOf(Progress)} is damaged; nothing was done. Use --restart to start again.");
+            throw new TransferException(
+                TransferFailure.Refused, $"{PathOf(Progress)} is damaged; nothing was done. Use --restart to start again.");
         }
     }
 

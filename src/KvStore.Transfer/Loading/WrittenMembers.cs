@@ -1,6 +1,6 @@
 using KvStore.Core.Objects;
 
-namespace KvStore.Cli.Backups.Restore;
+namespace KvStore.Transfer.Loading;
 
 /// <summary>
 /// The lifetime of the members in the parts of a collection that have been written. A hash whose fields have all expired is

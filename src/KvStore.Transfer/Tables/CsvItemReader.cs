@@ -1,7 +1,7 @@
-using KvStore.Cli.Transfer.Formats;
 using KvStore.DynamoDb.Tables.Values;
+using KvStore.Transfer.Formats;
 
-namespace KvStore.Cli.Transfer.Tables;
+namespace KvStore.Transfer.Tables;
 
 /// <summary>
 /// Reads one CSV file, which has an item in each row. An invalid row is skipped and reported to the diagnostics.

@@ -1,12 +1,12 @@
 using System.Buffers;
 using System.Text.Json;
-using KvStore.Cli.Transfer.Formats;
 using KvStore.DynamoDb.Tables.Definitions;
 using KvStore.DynamoDb.Tables.Errors;
 using KvStore.DynamoDb.Tables.Validation;
 using KvStore.DynamoDb.Tables.Values;
+using KvStore.Transfer.Formats;
 
-namespace KvStore.Cli.Transfer.Tables;
+namespace KvStore.Transfer.Tables;
 
 /// <summary>Makes items of JSON objects and CSV rows. It throws a <see cref="BadRowException"/> for an invalid one.</summary>
 /// <param name="declared">The types that the user gave to attributes.</param>

@@ -1,9 +1,9 @@
 using System.Buffers;
 using System.Text;
 using System.Text.Json;
-using KvStore.Cli.Transfer.Formats;
+using KvStore.Transfer.Formats;
 
-namespace KvStore.Cli.Transfer.Tables;
+namespace KvStore.Transfer.Tables;
 
 /// <summary>One JSON object of a file of items.</summary>
 /// <param name="Line">The line on which it begins.</param>

@@ -1,9 +1,9 @@
 using System.Text;
 using System.Text.Json;
-using KvStore.Cli.Transfer.Formats;
 using KvStore.DynamoDb.Tables.Validation;
+using KvStore.Transfer.Formats;
 
-namespace KvStore.Cli.Transfer.Tables;
+namespace KvStore.Transfer.Tables;
 
 /// <summary>Recognizes the JSON documents that DynamoDB's tools read and write.</summary>
 internal static class JsonForms
@@ -47,6 +47,9 @@ internal static class JsonForms
         }
         return isTable;
     }
+
+    /// <summary>Returns the text of an object's member; empty if there is none.</summary>
+    public static string MemberText(this JsonElement json, string name) => $"{json.Member(name)}";
 
     /// <summary>Returns the elements of an array; none for any other value.</summary>
     public static IEnumerable<JsonElement> Elements(JsonElement? json) =>

@@ -1,11 +1,11 @@
 using System.Runtime.InteropServices;
 using System.Text.Json;
-using KvStore.Cli.Transfer.Formats;
 using KvStore.DynamoDb.Tables.Errors;
 using KvStore.DynamoDb.Tables.Validation;
 using KvStore.DynamoDb.Tables.Values;
+using KvStore.Transfer.Formats;
 
-namespace KvStore.Cli.Transfer.Tables;
+namespace KvStore.Transfer.Tables;
 
 /// <summary>
 /// Reads the items and definitions in one file of any of the <see cref="JsonForms"/>. An invalid entry is skipped and reported to

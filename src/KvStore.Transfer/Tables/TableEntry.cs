@@ -1,7 +1,7 @@
 using System.Text.Json;
 using KvStore.DynamoDb.Tables.Values;
 
-namespace KvStore.Cli.Transfer.Tables;
+namespace KvStore.Transfer.Tables;
 
 /// <summary>
 /// An item, or a table's definition. An entry with neither announces items, so that the consumer looks up their table before the

@@ -1,11 +1,10 @@
 using System.IO.Compression;
 using System.Runtime.InteropServices;
 using System.Text.Json;
-using KvStore.Cli.Output;
-using KvStore.Cli.Transfer.Keys;
-using KvStore.Cli.Transfer.Loading;
+using KvStore.Transfer.Keys;
+using KvStore.Transfer.Loading;
 
-namespace KvStore.Cli.Transfer.Tables;
+namespace KvStore.Transfer.Tables;
 
 /// <summary>
 /// Scans tables page by page, and writes a line for each definition and each item. Each page is a gzip member of its own, so a
@@ -14,7 +13,7 @@ namespace KvStore.Cli.Transfer.Tables;
 /// <param name="cluster">The source.</param>
 /// <param name="tables">The descriptions of the tables.</param>
 /// <param name="output">The destination. Its position counts tables as buckets, items as keys, and pages as rows.</param>
-internal sealed class TableExport(TableClient cluster, IReadOnlyList<JsonElement> tables, IExportOutput output)
+internal sealed class TableExport(ITableStore cluster, IReadOnlyList<JsonElement> tables, IExportOutput output)
 {
     private const int PageItems = 1000;
 
@@ -26,20 +25,20 @@ internal sealed class TableExport(TableClient cluster, IReadOnlyList<JsonElement
     /// <summary>Whether the first and the last line are marked, so that an import detects truncation.</summary>
     public bool IsMarked { get; init; }
 
-    public async Task<ExportPosition> Run(int? rate, CancellationToken cancelled)
+    public async Task<ExportPosition> Run(int? rate, IProgressLine progress, CancellationToken cancelled)
     {
-        using var progress = new ProgressLine();
         using var pace = RateLimit.Of(rate);
         var place = output.Start;
         var limit = RateLimit.BatchSize(rate, PageItems);
         var read = 0;
         while (place.Bucket < tables.Count)
         {
-            var name = tables[place.Bucket].Text("TableName");
+            var name = tables[place.Bucket].MemberText("TableName");
             if (pace is not null) await pace.Wait(read, cancelled);
             var (items, next) = await cluster.Scan(name, place.After ?? "", limit);
-            if (next.Length == 0 && (await cluster.Describe(name)).Text("TableId") != tables[place.Bucket].Text("TableId"))
-                throw new CliException(ExitCode.Failed, $"Table '{name}' was deleted and created again");
+            var id = tables[place.Bucket].MemberText("TableId");
+            if (next.Length == 0 && (await cluster.Describe(name)).MemberText("TableId") != id)
+                throw new TransferException(TransferFailure.Refused, $"Table '{name}' was deleted and created again");
             Write(place, items, isLast: next.Length == 0 && place.Bucket == tables.Count - 1);
             place = place with { Keys = place.Keys + (read = items.Count), Rows = place.Rows + 1, After = next };
             if (next.Length == 0) place = place with { Bucket = place.Bucket + 1, After = null };

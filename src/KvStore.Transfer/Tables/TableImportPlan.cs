@@ -2,16 +2,15 @@ using System.Collections;
 using System.Text;
 using System.Text.Json;
 using System.Text.Json.Serialization;
-using KvStore.Cli.Capacity;
-using KvStore.Cli.Output;
-using KvStore.Cli.Transfer.Formats;
-using KvStore.Cli.Transfer.Keys;
 using KvStore.DynamoDb.Tables;
 using KvStore.DynamoDb.Tables.Errors;
 using KvStore.DynamoDb.Tables.Requests;
 using KvStore.DynamoDb.Tables.Values;
+using KvStore.Transfer.Formats;
+using KvStore.Transfer.Keys;
+using KvStore.Transfer.Loading;
 
-namespace KvStore.Cli.Transfer.Tables;
+namespace KvStore.Transfer.Tables;
 
 /// <summary>The options that determine how an import into tables interprets its input.</summary>
 /// <param name="Tables">Selects among the input's tables. If the input names no table for some items, it names theirs.</param>
@@ -86,8 +85,8 @@ internal sealed class TableImportPlan(
     /// <param name="progress">Displays the progress.</param>
     /// <param name="skipped">Receives each item skipped because of <see cref="TableImportOptions.SkipsRefused"/>.</param>
     /// <param name="cancelled">Cancels the check.</param>
-    /// <exception cref="CliException">The input and the options do not name a usable table.</exception>
-    public async Task<ReadDiagnostics> Check(ProgressLine progress, Action<string> skipped, CancellationToken cancelled)
+    /// <exception cref="TransferException">The input and the options do not name a usable table.</exception>
+    public async Task<ReadDiagnostics> Check(IProgressLine progress, Action<string> skipped, CancellationToken cancelled)
     {
         var diagnostics = new ReadDiagnostics(options.SkipsRefused ? skipped : null);
         var read = 0L;
@@ -136,7 +135,7 @@ internal sealed class TableImportPlan(
         static TransferAbortedException Changed() => new("The input was changed after it had been checked.");
     }
 
-    private static string NameIn(JsonElement definition) => definition.Text("TableName");
+    private static string NameIn(JsonElement definition) => definition.MemberText("TableName");
 
     private static string? RefusalOf(TargetTable table, Item item) =>
         item.Size > ItemLimits.ItemBytes ? $"The item has {item.Size:N0} bytes, and the limit is {ItemLimits.ItemBytes:N0}."
@@ -156,8 +155,8 @@ internal sealed class TableImportPlan(
         }
     }
 
-    private static CliException Wrong(string what, string advice) =>
-        new(ExitCode.Usage, $"{what}; nothing was written. {advice}");
+    private static TransferException Wrong(string what, string advice) =>
+        new(TransferFailure.WrongUsage, $"{what}; nothing was written. {advice}");
 
     /// <summary>Returns each entry with the name that its table has in the input.</summary>
     private IEnumerable<(string Source, TableEntry Entry)> Read(ReadDiagnostics diagnostics)
@@ -192,8 +191,8 @@ internal sealed class TableImportPlan(
                 + string.Join(", ", _bySource.Keys.Take(5).Select(ReadDiagnostics.Quote)),
                 "--table selects a table of the input, and --into gives it another name.");
         if (input.ExpectedItems is { } expected && expected != read)
-            throw new CliException(
-                ExitCode.Failed,
+            throw new TransferException(
+                TransferFailure.Refused,
                 $"manifest-summary.json counts {expected:N0} items, and the files have {read:N0}; nothing was written. "
                 + "Copy the export again, or import its folder 'data' to take the files as they are.");
     }

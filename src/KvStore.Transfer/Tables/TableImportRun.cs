@@ -1,12 +1,11 @@
 using System.Text;
 using System.Text.Json;
 using System.Text.Json.Serialization;
-using KvStore.Cli.Output;
-using KvStore.Cli.Transfer.Loading;
 using KvStore.DynamoDb.Tables.Restoring;
 using KvStore.DynamoDb.Tables.Values;
+using KvStore.Transfer.Loading;
 
-namespace KvStore.Cli.Transfer.Tables;
+namespace KvStore.Transfer.Tables;
 
 /// <summary>The progress of an import into tables.</summary>
 /// <param name="Tables">The fingerprint of the tables' ids. Progress is void once a table has been deleted.</param>
@@ -27,7 +26,7 @@ internal sealed record TableImportPosition(string Tables, long Written, long Kep
 /// may have written replaces no item that a client may have written, and is added to <see cref="Doubts"/> unless it is unchanged;
 /// (3) from cluster version 7, clients cannot use a new table until it has all its items.</para>
 /// </summary>
-internal sealed class TableImportRun(TableImportPlan plan, TableClient cluster, WorkFolder folder, bool keepsExisting)
+internal sealed class TableImportRun(TableImportPlan plan, ITableStore cluster, WorkFolder folder, bool keepsExisting)
 {
     /// <summary>Two batches, or 16 single items in doubt.</summary>
     private static readonly WindowSize Window = new(Requests: 16, Weight: 2 * ItemBatch.MaxItems);
@@ -39,20 +38,24 @@ internal sealed class TableImportRun(TableImportPlan plan, TableClient cluster, 
 
     public TableImportPosition Place => _progress.Position;
 
+    /// <summary>Receives the number of items that earlier runs have finished, if there are any.</summary>
+    public Action<long> OnResume { get; init; } = _ => { };
+
     public ImportDoubts Doubts { get; } = new(folder);
 
     /// <param name="saved">The progress of an earlier run, or null.</param>
     /// <param name="rate">The limit on items per second, or null.</param>
+    /// <param name="line">Shows the progress.</param>
     /// <param name="stop">Ends the run once the items that it has sent are written.</param>
-    public async Task Run(TableImportPosition? saved, int? rate, CancellationToken stop)
+    public async Task Run(TableImportPosition? saved, int? rate, IProgressLine line, CancellationToken stop)
     {
         // Only an import with progress may continue to fill a table that is being created.
         if (saved is null) await _progress.Save(Place);
         var tables = await CreateTables(stop);
         if (saved?.Tables != tables) Doubts.Clear();
         await _progress.Save(saved?.Tables == tables ? saved : new TableImportPosition(tables, 0, 0));
-        if (Place.Done > 0) Console.Error.WriteLine($"resuming after {ProgressLine.Count(Place.Done, "item")}");
-        await Write(rate, stop);
+        if (Place.Done > 0) OnResume(Place.Done);
+        await Write(rate, line, stop);
         foreach (var table in _creating) await cluster.Activate(table);
         folder.Finish();
     }
@@ -74,19 +77,19 @@ internal sealed class TableImportRun(TableImportPlan plan, TableClient cluster, 
             var description = table.Definition is { } definition
                 ? await cluster.CreateForImport(table.Name, definition)
                 : await cluster.Describe(table.Name);
-            ids.Add(description.Text("TableId"));
+            ids.Add(description.MemberText("TableId"));
             if (TargetTable.IsCreatingIn(description)) _creating.Add(table.Name);
         }
         return WorkFolder.Fingerprint(ids);
     }
 
-    private async Task Write(int? rate, CancellationToken stop)
+    private async Task Write(int? rate, IProgressLine line, CancellationToken stop)
     {
         var limit = new SendLimit(Place.Done, Place.Sent, rate, sent => _progress.Save(Place with { Sent = sent }));
         using var loader = new Loader<TableImportPosition, BatchResult>(Window, _progress, Count, rate)
         {
             Limit = limit,
-            Describe = (place, _) => $"importing: {place.Done:N0} of {plan.Items:N0} items",
+            Display = (line, (place, _) => $"importing: {place.Done:N0} of {plan.Items:N0} items"),
         };
         await loader.Run(() => SendAll(loader, limit, RateLimit.BatchSize(rate, ItemBatch.MaxItems), stop));
     }

@@ -2,11 +2,11 @@ using System.IO.Compression;
 using System.Security.Cryptography;
 using System.Text;
 using System.Text.Json;
-using KvStore.Cli.Transfer.Formats;
 using KvStore.DynamoDb.Tables.Definitions;
 using KvStore.DynamoDb.Tables.Validation;
+using KvStore.Transfer.Formats;
 
-namespace KvStore.Cli.Transfer.Tables;
+namespace KvStore.Transfer.Tables;
 
 /// <summary>
 /// The input of an import into tables: one file, or the files of a folder such as DynamoDB's export to S3. Each may be compressed
@@ -28,7 +28,7 @@ internal sealed class TableInput
     /// <param name="file">A seekable stream, which is left open.</param>
     public TableInput(Stream file) => _file = file;
 
-    /// <exception cref="CliException">The folder has no file with items.</exception>
+    /// <exception cref="TransferException">The folder has no file with items.</exception>
     public TableInput(string folder)
     {
         var data = Path.Combine(folder, "data");
@@ -37,8 +37,8 @@ internal sealed class TableInput
         var csv = FilesIn(data, ".csv", ".tsv");
         (_paths, _skipsCsv) = json.Length > 0 ? (json, csv.Length > 0) : (csv, false);
         if (_paths.Length == 0)
-            throw new CliException(
-                ExitCode.Usage,
+            throw new TransferException(
+                TransferFailure.WrongUsage,
                 $"{folder} is a folder without *.json, *.jsonl or *.csv files, compressed or not; nothing was written. "
                 + (FilesIn(data, ".ion").Length > 0 ? "Amazon Ion is not supported. " : "")
                 + "Name a file, or the folder of a DynamoDB export in the format DYNAMODB_JSON that has manifest-summary.json.");
@@ -81,8 +81,8 @@ internal sealed class TableInput
         var text = new string(start, 0, reader.ReadBlock(start));
         var invalid = text.IndexOf('\uFFFD', StringComparison.Ordinal);
         if (invalid >= 0)
-            throw new CliException(
-                ExitCode.Failed,
+            throw new TransferException(
+                TransferFailure.Refused,
                 $"{path}, line {text.AsSpan(0, invalid).Count('\n') + 1} is not UTF-8; nothing was written. Save it as UTF-8.");
         try
         {
@@ -91,7 +91,7 @@ internal sealed class TableInput
         }
         catch (KvStore.DynamoDb.Tables.Errors.TableException)
         {
-            throw new CliException(ExitCode.Failed, $"{path} is not one JSON object; nothing was written. Correct that file.");
+            throw new TransferException(TransferFailure.Refused, $"{path} is not one JSON object; nothing was written. Correct that file.");
         }
     }
 

@@ -1,10 +1,9 @@
 using System.Text.Json;
-using KvStore.Cli.Output;
 using KvStore.DynamoDb.Tables.Definitions;
 using KvStore.DynamoDb.Tables.Validation;
 using KvStore.DynamoDb.Tables.Values;
 
-namespace KvStore.Cli.Transfer.Tables;
+namespace KvStore.Transfer.Tables;
 
 /// <summary>A table into which items are imported.</summary>
 /// <param name="Name">Its name in the cluster.</param>
@@ -18,11 +17,11 @@ internal sealed record TargetTable(string Name, TableDefinition Schema, JsonElem
     /// <summary>Whether it exists, and an import or a restore has yet to finish it.</summary>
     public bool IsCreating { get; private init; }
 
-    public static bool IsCreatingIn(JsonElement description) => Json.Text(description, "TableStatus") == "CREATING";
+    public static bool IsCreatingIn(JsonElement description) => description.MemberText("TableStatus") == "CREATING";
 
     /// <summary>Finds a table, or has the cluster check the definition of a missing one. It changes nothing.</summary>
-    /// <exception cref="CliException">The table cannot take the items.</exception>
-    public static async Task<TargetTable> Resolve(TableClient cluster, string name, bool exists, JsonElement? definition)
+    /// <exception cref="TransferException">The table cannot take the items.</exception>
+    public static async Task<TargetTable> Resolve(ITableStore cluster, string name, bool exists, JsonElement? definition)
     {
         if (exists)
         {
@@ -41,7 +40,7 @@ internal sealed record TargetTable(string Name, TableDefinition Schema, JsonElem
         {
             return new TargetTable(name, SchemaOf(await cluster.Create(name, created, isDryRun: true))!, created);
         }
-        catch (CliException problem)
+        catch (TransferException problem)
         {
             throw Refused($"table '{name}' cannot be created", problem.Message);
         }
@@ -52,20 +51,22 @@ internal sealed record TargetTable(string Name, TableDefinition Schema, JsonElem
     {
         json = Unwrapped(json);
         if (KeyOf(json, json) is not { } key) return null;
+        var local = JsonForms.Elements(json.Member("LocalSecondaryIndexes"));
+        var global = JsonForms.Elements(json.Member("GlobalSecondaryIndexes"));
         var indexes =
-            from index in json.Items("LocalSecondaryIndexes").Concat(json.Items("GlobalSecondaryIndexes"))
+            from index in local.Concat(global)
             let indexKey = KeyOf(index, json)
-            where indexKey is not null && Json.Text(index, "IndexStatus") != "DELETING"
-            select new IndexDefinition(0, Json.Text(index, "IndexName"), IsGlobal: false, indexKey, ProjectionType.All);
-        return new TableDefinition(0, Json.Text(json, "TableName"), key) { Indexes = [.. indexes] };
+            where indexKey is not null && index.MemberText("IndexStatus") != "DELETING"
+            select new IndexDefinition(0, index.MemberText("IndexName"), IsGlobal: false, indexKey, ProjectionType.All);
+        return new TableDefinition(0, json.MemberText("TableName"), key) { Indexes = [.. indexes] };
     }
 
     /// <summary>Returns the table in the reply of DescribeTable or CreateTable, or else the argument.</summary>
     public static JsonElement Unwrapped(JsonElement json) =>
         (json.Member("Table") ?? json.Member("TableDescription")) is { ValueKind: JsonValueKind.Object } table ? table : json;
 
-    private static CliException Refused(string what, string advice) =>
-        new(ExitCode.Failed, $"{what}; nothing was written. {advice}");
+    private static TransferException Refused(string what, string advice) =>
+        new(TransferFailure.Refused, $"{what}; nothing was written. {advice}");
 
     private static KeySchema? KeyOf(JsonElement owner, JsonElement table)
     {
@@ -79,7 +80,8 @@ internal sealed record TargetTable(string Name, TableDefinition Schema, JsonElem
 
         KeyAttribute? Attribute(JsonElement element)
         {
-            var defined = table.Items("AttributeDefinitions").FirstOrDefault(one => NameIn(one) == NameIn(element));
+            var defined = JsonForms.Elements(table.Member("AttributeDefinitions"))
+                .FirstOrDefault(one => NameIn(one) == NameIn(element));
             return NameIn(defined) is { } name && Enum.TryParse<AttributeType>($"{defined.Member("AttributeType")}", out var type)
                 ? new KeyAttribute(name, type)
                 : null;

@@ -2,12 +2,12 @@ using System.Buffers.Text;
 using System.Text;
 using System.Text.Json;
 using System.Text.RegularExpressions;
-using KvStore.Cli.Transfer.Formats;
 using KvStore.DynamoDb.Tables.Errors;
 using KvStore.DynamoDb.Tables.Validation;
 using KvStore.DynamoDb.Tables.Values;
+using KvStore.Transfer.Formats;
 
-namespace KvStore.Cli.Transfer.Tables;
+namespace KvStore.Transfer.Tables;
 
 /// <summary>Rewrites plain JSON and the cells of a CSV file as DynamoDB's JSON. Numbers keep all their digits.</summary>
 internal static partial class UntypedValues

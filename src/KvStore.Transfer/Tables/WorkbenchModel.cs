@@ -1,7 +1,7 @@
 using System.Text.Json;
 using KvStore.DynamoDb.Tables.Validation;
 
-namespace KvStore.Cli.Transfer.Tables;
+namespace KvStore.Transfer.Tables;
 
 /// <summary>Reads a data model of NoSQL Workbench. The cluster validates the definitions that it yields.</summary>
 internal static class WorkbenchModel

@@ -126,7 +126,7 @@ public sealed class CutReplaySpec : IAsyncLifetime, IDisposable
         _cluster.Nodes[0].IsAway = _cluster.Nodes[1].IsAway = true;
         var alone = await Round();
         var refusal = await Assert.ThrowsAsync<BackupException>(() => Replay(alone));
-        Assert.Contains($"time is {TimeText.Exact(incomplete)}. --accept-risk", refusal.Message, StringComparison.Ordinal);
+        Assert.Contains($"time is {ExactTime.Text(incomplete)}. --accept-risk", refusal.Message, StringComparison.Ordinal);
         Assert.Single(ChosenCut.Of(_writer.Folder, _writer.Catalog, alone, acceptsRisk: true).Plan.Nodes);
     }
 

@@ -1,3 +1,4 @@
+using KvStore.Backups.Restore;
 using KvStore.Cli.Backups.Restore;
 
 namespace KvStore.Cli.Backups;
@@ -37,7 +38,7 @@ public sealed class TimeTextSpec
     [InlineData("1h30m ago", "22:00:00.000")]
     [InlineData("-90 seconds", "23:28:30.000")]
     public void A_time_is_read_in_its_zone_or_the_local_one(string text, string expected) =>
-        Assert.Equal($"2026-01-31T{expected}Z", TimeText.Exact(TimeText.Parse(text, Now, Local)));
+        Assert.Equal($"2026-01-31T{expected}Z", ExactTime.Text(TimeText.Parse(text, Now, Local)));
 
     [Theory]
     [InlineData("", "is not a time")]

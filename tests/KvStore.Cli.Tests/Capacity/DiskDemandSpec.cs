@@ -1,6 +1,7 @@
 using System.Text.Json;
 using KvStore.Core.Buckets;
 using KvStore.Core.Identity;
+using KvStore.Transfer.Loading;
 
 namespace KvStore.Cli.Capacity;
 

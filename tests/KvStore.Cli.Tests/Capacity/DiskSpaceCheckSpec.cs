@@ -2,6 +2,7 @@ using System.Text.Json;
 using KvStore.Cli.Backups;
 using KvStore.Core.Buckets;
 using KvStore.Core.Identity;
+using KvStore.Transfer.Loading;
 
 namespace KvStore.Cli.Capacity;
 

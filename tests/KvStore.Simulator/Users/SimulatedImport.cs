@@ -1,11 +1,11 @@
 using System.Text;
-using KvStore.Cli.Transfer;
-using KvStore.Cli.Transfer.Formats;
-using KvStore.Cli.Transfer.Keys;
-using KvStore.Cli.Transfer.Loading;
 using KvStore.Core.Identity;
 using KvStore.Simulator.Applications;
 using KvStore.Simulator.Expectations;
+using KvStore.Transfer;
+using KvStore.Transfer.Formats;
+using KvStore.Transfer.Keys;
+using KvStore.Transfer.Loading;
 
 namespace KvStore.Simulator.Users;
 

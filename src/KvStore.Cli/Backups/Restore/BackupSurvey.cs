@@ -1,10 +1,10 @@
 using KvStore.Backups.Restore;
-using KvStore.Cli.Capacity;
 using KvStore.Core.Buckets;
 using KvStore.Core.Calls;
 using KvStore.Core.Identity;
 using KvStore.Core.Objects;
 using KvStore.DynamoDb.Tables.Catalogue;
+using KvStore.Transfer.Loading;
 
 namespace KvStore.Cli.Backups.Restore;
 

@@ -1,8 +1,9 @@
 using System.Security.Cryptography;
 using KvStore.Backups.Restore;
-using KvStore.Cli.Transfer.Loading;
+using KvStore.Cli.Output;
 using KvStore.Core.Calls;
 using KvStore.Core.Identity;
+using KvStore.Transfer.Loading;
 
 namespace KvStore.Cli.Backups.Restore;
 
@@ -28,9 +29,10 @@ internal sealed class BatchSender(MergedBackup backup, TargetCluster target, Res
         CancellationToken cancelled)
     {
         PartitionId? unsent = null;
+        using var line = new ProgressLine();
         using var loader = new Loader<int, Written>(Window, progress, (_, written) => Count(written))
         {
-            Describe = (_, _) => $"restoring: {Done.Values.Sum(outcomes => outcomes.All)} of {keys} keys",
+            Display = (line, (_, _) => $"restoring: {Done.Values.Sum(outcomes => outcomes.All)} of {keys} keys"),
         };
         await loader.Run(SendAll);
         return unsent;

@@ -1,4 +1,5 @@
 using KvStore.Core.Calls;
+using KvStore.Transfer.Loading;
 
 namespace KvStore.Cli.Backups.Restore;
 

@@ -48,7 +48,7 @@ internal static class PhysicalPlanning
         }
     }
 
-    public static string NameOf(ChosenCut cut) => cut.At is { } time ? TimeText.Exact(time) : cut.Plan.Manifest.Name;
+    public static string NameOf(ChosenCut cut) => cut.At is { } time ? ExactTime.Text(time) : cut.Plan.Manifest.Name;
 
     public static void Show(PhysicalSurvey survey, PhysicalPlan plan, TextWriter output)
     {

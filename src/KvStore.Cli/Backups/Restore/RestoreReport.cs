@@ -97,7 +97,7 @@ internal sealed class RestoreReport(
         outcome,
         message,
         backup = Manifest.Name,
-        at = saved.At is { } time ? TimeText.Exact(time) : null,
+        at = saved.At is { } time ? ExactTime.Text(time) : null,
         restored_as = selection.As,
         expired = survey.Expired,
         partitions = Manifest.Ring.PartitionCount,

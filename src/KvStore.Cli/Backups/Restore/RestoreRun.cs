@@ -4,11 +4,11 @@ using KvStore.Backups.Restore;
 using KvStore.Cli.Commands;
 using KvStore.Cli.Nodes;
 using KvStore.Cli.Output;
-using KvStore.Cli.Transfer.Loading;
 using KvStore.Core.Buckets;
 using KvStore.Core.Identity;
 using KvStore.Core.Journals;
 using KvStore.Core.Placement;
+using KvStore.Transfer.Loading;
 
 namespace KvStore.Cli.Backups.Restore;
 
@@ -131,7 +131,7 @@ internal sealed class RestoreRun(SavedCluster saved, TargetCluster target, Resto
         catch (Exception problem) when (problem is CliException or DamagedCopyException or OperationCanceledException)
         {
             // A relative time, or the latest one, would be another by then.
-            var options = (saved.At is { } at ? $" --at {TimeText.Exact(at)}" : "")
+            var options = (saved.At is { } at ? $" --at {ExactTime.Text(at)}" : "")
                 + (!Selection.IsWhole && (saved.At is not null || request.NeedsEmptyTarget) ? " --merge" : "");
             var again = options.Length == 0 ? "again" : $"with{options}";
             throw RestoreAdvice.Failure(problem, _hasChanged, again);

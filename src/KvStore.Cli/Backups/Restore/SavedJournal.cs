@@ -1,11 +1,12 @@
 using KvStore.Backups.Full;
-using KvStore.Cli.Transfer.Loading;
+using KvStore.Cli.Output;
 using KvStore.Core.Buckets;
 using KvStore.Core.Calls;
 using KvStore.Core.Identity;
 using KvStore.Core.Journals;
 using KvStore.Core.Rows;
 using KvStore.Core.SortedRows;
+using KvStore.Transfer.Loading;
 
 namespace KvStore.Cli.Backups.Restore;
 
@@ -119,9 +120,10 @@ internal sealed class SavedJournal(BucketName source, BucketName bucket)
     private async Task Load(TargetCluster target, IEnumerable<WriteRows> batches, CancellationToken cancelled)
     {
         var progress = ProgressRecord.InMemory(0L);
+        using var line = new ProgressLine();
         using var loader = new Loader<long, int>(WindowSize.OfLargeBatches, progress, (written, rows) => written + rows)
         {
-            Describe = (written, _) => $"restoring the journal in bucket {bucket}: {written} of {Rows} rows",
+            Display = (line, (written, _) => $"restoring the journal in bucket {bucket}: {written} of {Rows} rows"),
         };
         await loader.Run(async () =>
         {

@@ -1,11 +1,11 @@
 using KvStore.Backups.Restore;
-using KvStore.Cli.Capacity;
-using KvStore.Cli.Transfer.Loading;
+using KvStore.Cli.Output;
 using KvStore.Core.Buckets;
 using KvStore.DynamoDb.Tables.Definitions;
 using KvStore.DynamoDb.Tables.Restoring;
 using KvStore.DynamoDb.Tables.Transactions;
 using KvStore.DynamoDb.Tables.Values;
+using KvStore.Transfer.Loading;
 
 namespace KvStore.Cli.Backups.Restore;
 
@@ -74,10 +74,11 @@ internal sealed class SavedTables(MergedBackup backup, RestoreSelection selectio
         foreach (var table in Definitions) await target.Write(BatchOf(table with { Status = status }, mode, []), cancelled);
         var items = parts.Where(part => part.Bucket.Name == TableBucket.Name).SelectMany(ItemsOf);
         var progress = ProgressRecord.InMemory(default(OutcomeCounts));
+        using var line = new ProgressLine();
         using var loader = new Loader<OutcomeCounts, OutcomeCounts>(
             WindowSize.OfLargeBatches, progress, (done, more) => done.Plus(more))
         {
-            Describe = (done, _) => $"restoring tables: {done.All} of {itemCount} items",
+            Display = (line, (done, _) => $"restoring tables: {done.All} of {itemCount} items"),
         };
         await loader.Run(async () =>
         {

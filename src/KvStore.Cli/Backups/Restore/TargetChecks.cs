@@ -6,6 +6,7 @@ using KvStore.Core.Identity;
 using KvStore.Core.Journals;
 using KvStore.Core.Placement;
 using KvStore.DynamoDb.Tables;
+using KvStore.Transfer.Loading;
 
 namespace KvStore.Cli.Backups.Restore;
 

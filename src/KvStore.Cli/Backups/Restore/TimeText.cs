@@ -1,5 +1,6 @@
 using System.Globalization;
 using System.Text.RegularExpressions;
+using KvStore.Backups.Restore;
 
 namespace KvStore.Cli.Backups.Restore;
 
@@ -31,9 +32,6 @@ internal static partial class TimeText
         }
     }
 
-    /// <summary>Returns a form that needs no quotes, and means the same on every machine.</summary>
-    public static string Exact(DateTimeOffset time) => time.UtcDateTime.ToString("yyyy-MM-dd'T'HH:mm:ss.fff'Z'", Invariant);
-
     /// <summary>Returns a time in its own zone and in UTC, with its age, which shows a wrong zone at a glance.</summary>
     public static string Describe(DateTimeOffset time, DateTimeOffset now)
     {
@@ -48,7 +46,7 @@ internal static partial class TimeText
         var age = time > now ? "from now" : "ago";
         return time.Offset == TimeSpan.Zero
             ? $"{clock} UTC ({distance} {age})"
-            : $"{clock} {time.ToString("zzz", Invariant)} ({Exact(time)}, {distance} {age})";
+            : $"{clock} {time.ToString("zzz", Invariant)} ({ExactTime.Text(time)}, {distance} {age})";
     }
 
     private static DateTimeOffset? Read(string text, DateTimeOffset now, TimeZoneInfo local)

@@ -1,4 +1,6 @@
 using KvStore.Core.Identity;
+using KvStore.Transfer;
+using KvStore.Transfer.Journals;
 
 namespace KvStore.Cli.Transfer.Journals;
 

@@ -1,5 +1,7 @@
 using System.Text;
 using KvStore.Core.Journals;
+using KvStore.Transfer;
+using KvStore.Transfer.Journals;
 
 namespace KvStore.Cli.Transfer.Journals;
 

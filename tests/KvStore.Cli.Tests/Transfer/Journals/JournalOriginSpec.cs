@@ -3,6 +3,7 @@ using KvStore.Cli.Backups;
 using KvStore.Core.Calls;
 using KvStore.Core.Identity;
 using KvStore.Core.Journals;
+using KvStore.Transfer.Journals;
 
 namespace KvStore.Cli.Transfer.Journals;
 

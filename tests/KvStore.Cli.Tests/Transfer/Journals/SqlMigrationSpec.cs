@@ -5,6 +5,8 @@ using KvStore.Cli.Output;
 using KvStore.Client;
 using KvStore.Core.Identity;
 using KvStore.TestSupport.Processes;
+using KvStore.Transfer;
+using KvStore.Transfer.Journals;
 using Npgsql;
 
 namespace KvStore.Cli.Transfer.Journals;

@@ -1,4 +1,4 @@
-using KvStore.Cli.Transfer.Formats;
+using KvStore.Transfer.Formats;
 
 namespace KvStore.Cli.Transfer.Keys;
 

@@ -1,12 +1,13 @@
 using KvStore.Cli.Backups;
 using KvStore.Cli.Nodes;
 using KvStore.Cli.Output;
-using KvStore.Cli.Transfer.Loading;
 using KvStore.Client;
 using KvStore.Core.Identity;
 using KvStore.Core.Placement;
 using KvStore.Data;
 using KvStore.Redis.Commands.Calls;
+using KvStore.Transfer.Keys;
+using KvStore.Transfer.Loading;
 
 namespace KvStore.Cli.Transfer.Keys;
 

@@ -1,6 +1,8 @@
-using KvStore.Cli.Transfer.Formats;
-using KvStore.Cli.Transfer.Loading;
 using KvStore.Core.Objects;
+using KvStore.Transfer;
+using KvStore.Transfer.Formats;
+using KvStore.Transfer.Keys;
+using KvStore.Transfer.Loading;
 using static KvStore.Cli.Transfer.Keys.TestRows;
 
 namespace KvStore.Cli.Transfer.Keys;
@@ -120,7 +122,7 @@ public sealed class ExportFileSpec : IDisposable
     private static ExportPosition After(int rows) => new(0, (ulong)rows, rows, rows);
 
     private static void AssertRefused(string words, Func<object> open) =>
-        Assert.Contains(words, Assert.Throws<CliException>(open).Message, StringComparison.Ordinal);
+        Assert.Contains(words, Assert.Throws<TransferException>(open).Message, StringComparison.Ordinal);
 
     private ExportFile Open(ResumeMode unfinished = ResumeMode.Refuse, bool overwrites = false, string job = "job") =>
         new(Target, job, new RowWriter(RowFormat.Csv, isPlain: false, isStream: false), unfinished, overwrites);

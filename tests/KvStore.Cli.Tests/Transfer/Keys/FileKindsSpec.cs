@@ -1,4 +1,4 @@
-using KvStore.Cli.Transfer.Keys;
+using KvStore.Transfer.Keys;
 
 namespace KvStore.Cli.Tests.Transfer.Keys;
 

@@ -1,5 +1,5 @@
-using KvStore.Cli.Transfer.Formats;
 using KvStore.Parsers;
+using KvStore.Transfer.Formats;
 using static KvStore.Cli.Transfer.Keys.TestRows;
 
 namespace KvStore.Cli.Transfer.Keys;

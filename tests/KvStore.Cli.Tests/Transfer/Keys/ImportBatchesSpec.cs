@@ -2,6 +2,8 @@ using KvStore.Core.Buckets;
 using KvStore.Core.Calls;
 using KvStore.Core.Identity;
 using KvStore.Core.Placement;
+using KvStore.Transfer;
+using KvStore.Transfer.Keys;
 
 namespace KvStore.Cli.Transfer.Keys;
 

@@ -1,8 +1,9 @@
 using KvStore.Cli.Output;
-using KvStore.Cli.Transfer.Formats;
 using KvStore.Core.Calls;
 using KvStore.Core.Identity;
 using KvStore.Core.Placement;
+using KvStore.Transfer.Formats;
+using KvStore.Transfer.Keys;
 
 namespace KvStore.Cli.Transfer.Keys;
 

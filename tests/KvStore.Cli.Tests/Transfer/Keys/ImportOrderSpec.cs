@@ -1,7 +1,8 @@
-using KvStore.Cli.Transfer.Formats;
 using KvStore.Core.Identity;
 using KvStore.Core.Objects;
 using KvStore.Core.Placement;
+using KvStore.Transfer.Formats;
+using KvStore.Transfer.Keys;
 
 namespace KvStore.Cli.Transfer.Keys;
 

@@ -1,7 +1,8 @@
 using KvStore.Cli.Output;
-using KvStore.Cli.Transfer.Formats;
 using KvStore.Core.Buckets;
 using KvStore.Core.Identity;
+using KvStore.Transfer.Formats;
+using KvStore.Transfer.Keys;
 using static KvStore.Cli.Transfer.Keys.TestRows;
 
 namespace KvStore.Cli.Transfer.Keys;

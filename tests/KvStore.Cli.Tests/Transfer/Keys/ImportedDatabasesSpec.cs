@@ -1,5 +1,6 @@
-using KvStore.Cli.Transfer.Formats;
 using KvStore.Core.Identity;
+using KvStore.Transfer.Formats;
+using KvStore.Transfer.Keys;
 using static KvStore.Cli.Transfer.Keys.TestRows;
 
 namespace KvStore.Cli.Transfer.Keys;

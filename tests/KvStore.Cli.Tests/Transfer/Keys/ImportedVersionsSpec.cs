@@ -2,6 +2,7 @@ using KvStore.Cli.Backups;
 using KvStore.Cli.Nodes;
 using KvStore.Core.Identity;
 using KvStore.Redis.Commands.Transactions;
+using KvStore.Transfer.Keys;
 
 namespace KvStore.Cli.Transfer.Keys;
 

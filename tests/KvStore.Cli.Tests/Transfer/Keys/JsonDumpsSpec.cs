@@ -1,6 +1,7 @@
 using System.Text;
 using KvStore.Core.Objects;
 using KvStore.Parsers;
+using KvStore.Transfer.Keys;
 using static KvStore.Cli.Transfer.Keys.TestRows;
 
 namespace KvStore.Cli.Transfer.Keys;

@@ -1,9 +1,10 @@
 using System.Text;
 using KvStore.Cli.Backups;
 using KvStore.Cli.Nodes;
-using KvStore.Cli.Transfer.Formats;
-using KvStore.Cli.Transfer.Loading;
 using KvStore.Core.Identity;
+using KvStore.Transfer.Formats;
+using KvStore.Transfer.Keys;
+using KvStore.Transfer.Loading;
 
 namespace KvStore.Cli.Transfer.Keys;
 

@@ -1,9 +1,10 @@
 using KvStore.Cli.Output;
-using KvStore.Cli.Transfer.Formats;
 using KvStore.Core.Buckets;
 using KvStore.Core.Calls;
 using KvStore.Core.Objects;
 using KvStore.Parsers;
+using KvStore.Transfer.Formats;
+using KvStore.Transfer.Keys;
 using static KvStore.Cli.Transfer.Keys.TestRows;
 
 namespace KvStore.Cli.Transfer.Keys;

@@ -1,9 +1,10 @@
 using System.Text;
-using KvStore.Cli.Transfer.Formats;
 using KvStore.Core.Calls;
 using KvStore.Core.Objects;
 using KvStore.Parsers;
 using KvStore.RedisDumps;
+using KvStore.Transfer.Formats;
+using KvStore.Transfer.Keys;
 using static KvStore.Cli.Transfer.Keys.TestRows;
 
 namespace KvStore.Cli.Transfer.Keys;

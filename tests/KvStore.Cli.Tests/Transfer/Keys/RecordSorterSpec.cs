@@ -1,3 +1,5 @@
+using KvStore.Transfer;
+
 namespace KvStore.Cli.Transfer.Keys;
 
 public sealed class RecordSorterSpec

@@ -4,11 +4,12 @@ using System.Text.Json;
 using KvStore.Cli.Backups;
 using KvStore.Cli.Nodes;
 using KvStore.Cli.Output;
-using KvStore.Cli.Transfer.Loading;
-using KvStore.Cli.Transfer.Tables;
 using KvStore.DynamoDb.Tables.Definitions;
 using KvStore.DynamoDb.Tables.Errors;
 using KvStore.DynamoDb.Tables.Requests;
+using KvStore.Transfer.Keys;
+using KvStore.Transfer.Loading;
+using KvStore.Transfer.Tables;
 
 namespace KvStore.Cli.Transfer.Keys;
 
@@ -184,7 +185,8 @@ public sealed class ResumedImportSpec
         var retries = new RetryPolicy(ClusterReader.RequestTimeout, CancellationToken.None);
         var writer = new ClusterWriter(client, retries, start.Session, false, isAdmin: true, CancellationToken.None);
         import = new Import(plan, ring, writer, folder, start);
-        await import.Run(rate: null, stop.Token);
+        using var line = new ProgressLine();
+        await import.Run(rate: null, line, stop.Token);
         return import.Place;
 
         // The import reads the clock for each key that it sends.
@@ -237,7 +239,7 @@ public sealed class ResumedImportSpec
         if (stopsEarly) file.OnRead = stop.Cancel;
         using var folder = FolderOf(node);
         var run = new TableImportRun(plan, cluster, folder, keepsExisting: false);
-        await run.Run(saved, rate: null, stop.Token);
+        await run.Run(saved, rate: null, progress, stop.Token);
         return run.Place;
     }
 

@@ -1,6 +1,6 @@
 using System.Text;
-using KvStore.Cli.Transfer.Formats;
 using KvStore.Parsers;
+using KvStore.Transfer.Formats;
 using Microsoft.VisualBasic.FileIO;
 using static KvStore.Cli.Transfer.Keys.TestRows;
 

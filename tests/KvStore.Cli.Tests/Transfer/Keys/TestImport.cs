@@ -1,6 +1,7 @@
 using KvStore.Cli.Output;
-using KvStore.Cli.Transfer.Formats;
 using KvStore.Core.Buckets;
+using KvStore.Transfer.Formats;
+using KvStore.Transfer.Keys;
 
 namespace KvStore.Cli.Transfer.Keys;
 

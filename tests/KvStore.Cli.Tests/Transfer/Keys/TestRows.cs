@@ -1,11 +1,11 @@
 using System.Buffers;
 using System.Text;
-using KvStore.Cli.Transfer.Formats;
 using KvStore.Core.Identity;
 using KvStore.Core.Objects;
 using KvStore.Redis.Commands.Arrays;
 using KvStore.Redis.Commands.Dumps;
 using KvStore.Redis.Commands.Streams;
+using KvStore.Transfer.Formats;
 
 namespace KvStore.Cli.Transfer.Keys;
 

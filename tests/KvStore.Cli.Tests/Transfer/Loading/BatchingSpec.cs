@@ -1,3 +1,5 @@
+using KvStore.Transfer.Loading;
+
 namespace KvStore.Cli.Transfer.Loading;
 
 public sealed class BatchingSpec

@@ -1,3 +1,6 @@
+using KvStore.Transfer;
+using KvStore.Transfer.Loading;
+
 namespace KvStore.Cli.Transfer.Loading;
 
 public sealed class RetryPolicySpec

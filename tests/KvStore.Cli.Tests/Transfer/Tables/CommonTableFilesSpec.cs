@@ -1,6 +1,7 @@
 using System.Text;
 using System.Text.Json;
-using KvStore.Cli.Transfer.Formats;
+using KvStore.Transfer.Formats;
+using KvStore.Transfer.Tables;
 
 namespace KvStore.Cli.Transfer.Tables;
 

@@ -3,10 +3,11 @@ using System.Text.Json;
 using KvStore.Cli.Accounts;
 using KvStore.Cli.Nodes;
 using KvStore.Cli.Output;
-using KvStore.Cli.Transfer.Formats;
-using KvStore.Cli.Transfer.Keys;
-using KvStore.Cli.Transfer.Loading;
 using KvStore.DynamoDb.Tables.Definitions;
+using KvStore.Transfer.Formats;
+using KvStore.Transfer.Keys;
+using KvStore.Transfer.Loading;
+using KvStore.Transfer.Tables;
 
 namespace KvStore.Cli.Transfer.Tables;
 
@@ -150,7 +151,7 @@ public sealed class TableCommandsSpec : IClassFixture<AccountCommandsSpec.OpenNo
         var id = (await cluster.Create("resumed", tables[0], isDryRun: false)).Text("TableId");
         using var folder = WorkFolder.OfImport("job");
         await new TableImportRun(plan, cluster, folder, keepsExisting: false)
-            .Run(new TableImportPosition(WorkFolder.Fingerprint(new List<string> { id }), 1_000, 90), rate: null, default);
+            .Run(new TableImportPosition(WorkFolder.Fingerprint(new List<string> { id }), 1_000, 90), null, progress, default);
         Assert.Equal(
             plan.Entries().Skip(1_090).Select(entry => Line($"{entry.Item}")).Order(StringComparer.Ordinal),
             await Exported("resumed"));
@@ -158,7 +159,11 @@ public sealed class TableCommandsSpec : IClassFixture<AccountCommandsSpec.OpenNo
         ExportFile Open() =>
             new(In("out.jsonl.gz"), "job", new RowWriter(RowFormat.Jsonl, false, false), ResumeMode.Resume, overwrites: false);
 
-        Task Export(IExportOutput output) => new TableExport(cluster, tables, output) { IsCompressed = true }.Run(null, default);
+        async Task Export(IExportOutput output)
+        {
+            using var line = new ProgressLine();
+            await new TableExport(cluster, tables, output) { IsCompressed = true }.Run(rate: null, line, default);
+        }
     }
 
     [Fact]

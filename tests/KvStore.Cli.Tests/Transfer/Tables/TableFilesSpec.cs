@@ -1,9 +1,10 @@
 using System.IO.Compression;
 using System.Text;
 using System.Text.Json;
-using KvStore.Cli.Transfer.Formats;
 using KvStore.DynamoDb.Tables.Definitions;
 using KvStore.DynamoDb.Tables.Values;
+using KvStore.Transfer.Formats;
+using KvStore.Transfer.Tables;
 
 namespace KvStore.Cli.Transfer.Tables;
 
