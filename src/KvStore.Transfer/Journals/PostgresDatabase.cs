@@ -104,6 +104,7 @@ internal sealed class PostgresDatabase : IDisposable
             // The message may repeat the password.
         }
         throw new TransferException(
-            TransferFailure.WrongUsage, "--postgres needs a connection string such as Host=db;Database=app;Username=app. Nothing was done.");
+            TransferFailure.WrongUsage,
+                "--postgres needs a connection string such as Host=db;Database=app;Username=app. Nothing was done.");
     }
 }

@@ -65,7 +65,8 @@ internal sealed class PostgresTarget(PostgresDatabase database, bool replaces) :
         catch (Exception problem) when (problem is NpgsqlException or OperationCanceledException)
         {
             throw new TransferException(
-                TransferFailure.Unknown, $"the export may or may not be committed: {problem.Message}. Run it again with --replace.");
+                TransferFailure.Unknown,
+                $"the export may or may not be committed: {problem.Message}. Run it again with --replace.");
         }
     }
 

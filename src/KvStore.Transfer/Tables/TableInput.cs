@@ -91,7 +91,8 @@ internal sealed class TableInput
         }
         catch (KvStore.DynamoDb.Tables.Errors.TableException)
         {
-            throw new TransferException(TransferFailure.Refused, $"{path} is not one JSON object; nothing was written. Correct that file.");
+            throw new TransferException(
+                TransferFailure.Refused, $"{path} is not one JSON object; nothing was written. Correct that file.");
         }
     }
 
