@@ -1,4 +1,3 @@
-using KvStore.Cli.Transfer;
 using KvStore.Client;
 using KvStore.Redis.Commands;
 using KvStore.Redis.Commands.Codecs;

@@ -1,7 +1,6 @@
 using KvStore.Data;
-using KvStore.Transfer.Keys;
 
-namespace KvStore.Cli.Transfer;
+namespace KvStore.Transfer.Keys;
 
 /// <summary>Opens the input of an import. The input is read more than once, so a pipe is copied to a temporary file.</summary>
 internal static class ImportInput
@@ -14,12 +13,13 @@ internal static class ImportInput
         if (path == "-") return Copy(Console.OpenStandardInput(), cancelled);
         if (Path.GetFileName(path) == ExportFile.RowsName
             || (!File.Exists(path) && Directory.Exists(path + ExportFile.FolderSuffix)))
-            throw new CliException(
-                ExitCode.Failed,
+            throw new TransferException(
+                TransferFailure.Refused,
                 $"the export to {path} is not finished; nothing was written. Finish it with kv export and --resume.");
         if (!File.Exists(path))
-            throw new CliException(
-                ExitCode.Usage, $"there is no file {path}; nothing was written. Name one, or - for the standard input.");
+            throw new TransferException(
+                TransferFailure.WrongUsage,
+                $"there is no file {path}; nothing was written. Name one, or - for the standard input.");
         var file = File.OpenRead(path);
         return file.CanSeek ? file : Copy(file, cancelled);
     }
@@ -38,8 +38,8 @@ internal static class ImportInput
                 copy.Write(part, 0, length);
                 if (length < part.Length) break;
                 if (disk.AvailableFreeSpace < SparedBytes)
-                    throw new CliException(
-                        ExitCode.Failed,
+                    throw new TransferException(
+                        TransferFailure.Refused,
                         $"{disk.Name} has no room for the input; nothing was written. Import a file, or set TMPDIR.");
             }
             copy.Flush();
