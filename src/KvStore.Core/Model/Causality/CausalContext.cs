@@ -32,14 +32,16 @@ internal sealed record CausalContext(VersionVector Seen, HybridTimestamp Latest)
     /// Returns the context of the holder of this one, after its write has left a state. A version vector cannot cover that write
     /// without the earlier ones, so it stays the same if another value remains, which the next write would otherwise discard.
     /// </summary>
-    public CausalContext AfterWrite(Dot? written, SiblingSet state)
+    /// <param name="written">The dot of the write.</param>
+    /// <param name="state">The state after it.</param>
+    /// <param name="shown">The versions of that state that a read would return. The others need no protection.</param>
+    public CausalContext AfterWrite(Dot? written, SiblingSet state, IReadOnlyList<Sibling> shown)
     {
-        foreach (var version in ObjectView.Flatten(state).Siblings)
-        {
-            if (!version.IsTombstone && version.Dot != written) return this;
-        }
+        // A write that was sent again can have a second dot, under which it is shown.
+        var request = written is { } dot ? state.Find(dot)?.Request ?? default : default;
+        return shown.All(IsOwn) ? Of(state) : this;
 
-        return Of(state);
+        bool IsOwn(Sibling version) => version.Dot == written || (!request.IsNone && version.Request == request);
     }
 
     /// <summary>The <see cref="Latest"/> of a state's context.</summary>

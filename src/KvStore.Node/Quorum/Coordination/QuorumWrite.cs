@@ -181,9 +181,12 @@ internal sealed class QuorumWrite(PreferenceList preferenceList, Quorum quorum, 
         : new ClientProtocol.PutDone(Put.Request, outcome.Result, outcome.Reason, outcome.Refusal, outcome.Tally, outcome.Dot)
         {
             Context = Put.WantsContext && outcome.State is { } state
-                ? Node.Contexts.Seal(Put.Key, write.Context.AfterWrite(outcome.Dot, state))
+                ? Node.Contexts.Seal(Put.Key, ContextAfter(outcome.Dot, state))
                 : default,
         };
+
+    private CausalContext ContextAfter(Dot? written, SiblingSet state) =>
+        write.Context.AfterWrite(written, state, SiblingView.Shown(state, write.Bucket.Conflicts, Node.Clock.Now));
 
     /// <summary>A write with its decoded causal context and the bucket whose rules apply to it.</summary>
     public readonly record struct Write(RequestEnvelope Envelope, CausalContext Context, BucketDefinition Bucket)
