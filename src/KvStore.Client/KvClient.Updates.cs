@@ -40,9 +40,8 @@ public sealed partial class KvClient
                 "An increment keeps the key's expiry. Nothing was sent. Leave out ExpiresAt.", nameof(options));
         return CallerContext.Without(async () =>
         {
-            var sum = await Run(
-                name, new Invocation("INCRBY", [key.Span.ToArray(), ArgumentParser.OfInteger(amount)]), Now + timeout,
-                cancellationToken);
+            var increment = CheckedIncrement.Of(key.Span.ToArray(), amount, _ring.Value?.Level ?? 0);
+            var sum = await Run(name, increment, Now + timeout, cancellationToken);
             return new IncrementResult
             {
                 Status = sum.Status,

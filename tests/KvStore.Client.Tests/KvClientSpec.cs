@@ -13,6 +13,8 @@ namespace KvStore.Client.Tests;
 /// <summary>Tests the client against full nodes, over loopback TCP.</summary>
 public sealed class KvClientSpec(SmallCluster cluster) : IClassFixture<SmallCluster>, IAsyncLifetime
 {
+    private static readonly PutOptions Expired = new() { ExpiresAt = DateTimeOffset.UnixEpoch.AddDays(1) };
+
     private KvClient _client = null!;
 
     public async Task InitializeAsync() =>
@@ -77,6 +79,32 @@ public sealed class KvClientSpec(SmallCluster cluster) : IClassFixture<SmallClus
 
         var read = await _client.GetAsync("draft");
         Assert.Contains("unseen", read.Siblings.Select(value => Encoding.UTF8.GetString(value.Span)));
+    }
+
+    [Fact]
+    public async Task The_context_of_a_write_covers_it_beside_an_expired_value()
+    {
+        Assert.True((await _client.PutAsync("lease", "old", options: Expired)).IsDone);
+        var written = await _client.PutAsync("lease", "new");
+
+        Assert.True((await _client.DeleteAsync("lease", written.Context)).IsDone);
+
+        Assert.Equal(ReadStatus.Absent, (await _client.GetAsync("lease")).Status);
+    }
+
+    [Fact]
+    public async Task An_increment_does_not_discard_a_sibling_whose_later_one_has_expired()
+    {
+        Assert.True((await _client.PutAsync("stock", "40")).IsDone);
+        Assert.True((await _client.PutAsync("stock", "7", options: Expired)).IsDone);
+
+        var refused = await _client.IncrementAsync("stock");
+
+        Assert.Equal(WriteStatus.NotDone, refused.Status);
+        var read = await _client.GetAsync("stock");
+        Assert.Equal("40", read.TextOrNull);
+        Assert.True((await _client.PutAsync("stock", "40", read.Context)).IsDone);
+        Assert.Equal(41, (await _client.IncrementAsync("stock")).Value);
     }
 
     [Fact]

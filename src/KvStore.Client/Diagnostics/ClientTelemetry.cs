@@ -71,7 +71,7 @@ internal sealed class ClientTelemetry(ILogger logger, ITimeProvider clock, Addre
     {
         "SET" => "put",
         "DEL" => "delete",
-        "INCRBY" => "increment",
+        "INCRBY" or CheckedIncrement.Name => "increment",
         "PEXPIRE" or RenewIf.Name => "expire",
         "KV.MEMBERS" => "read_members",
         Transaction.Name => "transaction",

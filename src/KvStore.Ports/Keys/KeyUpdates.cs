@@ -33,9 +33,7 @@ internal sealed class KeyUpdates(KeyValueGateway gateway, Func<Ring> ring)
 
     /// <summary>Increments the key and returns the new value.</summary>
     public Task<Outcome<long>> Increment(BucketKey key, long amount, VersionOptions options, CancellationToken cancelled) =>
-        Run(
-            key, new Invocation("INCRBY", [key.Key.Span.ToArray(), ArgumentParser.OfInteger(amount)]),
-            options.Budget ?? gateway.MaxBudget, cancelled);
+        Run(key, CheckedIncrement.Of(key.Key.Memory, amount, ring().Level), options.Budget ?? gateway.MaxBudget, cancelled);
 
     /// <summary>
     /// Writes if the key still matches the options' context or, without a context, if it has no value. A null value deletes.

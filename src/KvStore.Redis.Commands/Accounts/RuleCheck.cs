@@ -68,6 +68,7 @@ internal static class RuleCheck
         ListMove.Condition => ["LINDEX"],
         SeenPop.Next or SeenPop.Condition => ["LRANGE", "ZRANGE"],
         ReadMark.Name => ["EXISTS"],
+        CheckedIncrement.Name => ["INCRBY"],
         RenewIf.Name => ["PEXPIRE"],
         // In this form, the caller supplies the function's source.
         "FCALL" => [name, "EVAL"],

@@ -3,6 +3,7 @@ using KvStore.Redis.Commands.Copies;
 using KvStore.Redis.Commands.Expiries;
 using KvStore.Redis.Commands.Objects;
 using KvStore.Redis.Commands.Streams;
+using KvStore.Redis.Commands.Strings;
 using static KvStore.Redis.Commands.Keys.EventClasses;
 
 namespace KvStore.Redis.Commands.Keys;
@@ -142,7 +143,7 @@ internal sealed class KeyEvents
         "EXPIRE" or "PEXPIRE" or "EXPIREAT" or "PEXPIREAT" or "PERSIST" or "GETEX" or RenewIf.Name =>
             key.After.ExpiresAt != 0 ? "expire" : key.Before.ExpiresAt != 0 ? "persist" : null,
         "COPY" => "copy_to",
-        "INCR" or "DECR" or "DECRBY" => "incrby",
+        "INCR" or "DECR" or "DECRBY" or CheckedIncrement.Name => "incrby",
         "BITFIELD" => "setbit",
         "PFMERGE" => "pfadd",
         "PFCOUNT" or "HGETEX" => null,

@@ -62,6 +62,8 @@ internal static class StringCommands
         .. ConditionalCommands.All,
         CommandTableEntry.Internal("KV.PUT", 5, KeyPositions.One, arguments => WriteVersion(arguments, arguments[1])),
         CommandTableEntry.Internal("KV.DEL", 4, KeyPositions.One, arguments => WriteVersion(arguments, value: null)),
+        CommandTableEntry.Internal(
+            CheckedIncrement.Name, 3, KeyPositions.One, arguments => Values.CommandOf(Stores, AddChecked(arguments.Integer(1)))),
         CommandTableEntry.Internal(WriteIf.Name, -4, KeyPositions.One, WriteIf.Parse),
     ];
 
@@ -119,6 +121,9 @@ internal static class StringCommands
         return new Decision(
             Change.Update(current, ArgumentParser.OfInteger(after)) with { Added = amount }, new Reply.Integer(after));
     };
+
+    private static OnKey AddChecked(long amount) => (current, at) =>
+        current.HasHiddenValue ? Decision.Only(CheckedIncrement.HiddenValue) : Add(amount)(current, at);
 
     private static ScatterCommand GetEach(Arguments arguments) => new(
         arguments.All.Select(key => new Invocation("GET", [key])),

@@ -31,6 +31,9 @@ internal static class Version7
     /// <summary>Whether a key's expiry can be extended on the condition that its value is unchanged.</summary>
     public static bool RenewsConditionally(int level) => IsReached(level);
 
+    /// <summary>Whether an increment can be refused because it would discard a sibling.</summary>
+    public static bool ChecksIncrements(int level) => IsReached(level);
+
     /// <summary>Whether a change that keeps a string's value can be sent without it.</summary>
     public static bool OmitsKeptValues(int level) => IsReached(level);
 
