@@ -5,9 +5,9 @@ using KvStore.Core.SortedRows;
 namespace KvStore.Core.Journals;
 
 /// <summary>
-/// Makes the indexes of a journal agree with its slices during a restore. A backup copies each partition at a different time, so
-/// an index may list events that its slice lacks, and the reverse. The caller passes all rows to <see cref="Survey"/>, then to
-/// <see cref="Keep"/>, and finally writes <see cref="IndexRows"/>. Not thread-safe.
+/// Makes the indexes of a journal agree with its slices during a restore. An index can lack events that were still in the outbox.
+/// In an old backup without a cut, it can also list events that its slice lacks. The caller passes all rows to
+/// <see cref="Survey"/>, then to <see cref="Keep"/>, and finally writes <see cref="IndexRows"/>. Not thread-safe.
 /// </summary>
 internal sealed class JournalRepair
 {

@@ -10,7 +10,7 @@ namespace KvStore.Core.Restoring;
 
 /// <summary>
 /// Merges the nodes' backup copies of one bucket in one partition into the state that the cluster would have converged to. The
-/// copies were taken at different times, and some may be missing. Fallbacks and former primaries contribute their data, but only
+/// copies may lag behind each other, and some may be missing. Fallbacks and former primaries contribute their data, but only
 /// a complete primary's copy can prove that a value was deleted without a tombstone.
 /// </summary>
 internal sealed class CopyMerge(
