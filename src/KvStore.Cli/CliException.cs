@@ -6,4 +6,7 @@ namespace KvStore.Cli;
 internal sealed class CliException(int exitCode, string message) : Exception(message)
 {
     public int ExitCode { get; } = exitCode;
+
+    /// <summary>Whether a node has answered in a way that a repetition would not change, whatever the exit code.</summary>
+    public bool IsPermanent { get; init; }
 }

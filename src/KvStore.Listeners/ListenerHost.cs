@@ -5,6 +5,7 @@ using KvStore.DynamoDb.Server;
 using KvStore.Http.Api;
 using KvStore.Http.Api.Accounts;
 using KvStore.Http.Api.Metrics;
+using KvStore.Http.Api.OpenApi;
 using KvStore.Http.Palettes;
 using KvStore.Http.WebUi;
 using KvStore.Http.WebUi.History;
@@ -193,6 +194,7 @@ internal sealed class ListenerHost(KvNode node, ListenerSettings listeners, TlsS
         CheckpointEndpoints.Map(app, node.OpenCheckpoints(new GuardedTime(failures)), node.Disk.Pace);
         StatusEndpoints.Map(app, node, Address, PublicRemotingAddress);
         ValueEndpoints.Map(app, app.Services.GetRequiredService<KeySpaces>());
+        OpenApiEndpoint.Map(app);
         WebUiEndpoints.Map(app, node, app.Services.GetRequiredService<KeySpaces>(), Playground);
         return app;
     }

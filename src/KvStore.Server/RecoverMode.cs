@@ -1,6 +1,8 @@
 using System.Text.Json;
 using KvStore.Core.Identity;
 using KvStore.Core.Placement;
+using KvStore.Http.Contracts;
+using KvStore.Http.Contracts.Membership;
 using KvStore.Node;
 using KvStore.Node.RingOwner;
 using KvStore.Node.Settings;
@@ -31,25 +33,24 @@ internal static class RecoverMode
         if (next is not null && arguments.IsConfirmed) next = await recovery.Begin(next);
         if (lost.Count == 0 && arguments is { AcceptsRisk: true, IsConfirmed: true }) recovery.Readmit();
         var risk = DisasterRecovery.RiskOf(recovery.Ring, lost);
-        Console.WriteLine(JsonSerializer.Serialize(new
-        {
-            schema = 1,
-            node_id = recovery.Node.ToString(),
-            cluster = recovery.Ring.Cluster.ToString(),
-            epoch = recovery.Ring.Epoch.ToString(),
-            generation = recovery.Ring.Epoch.Generation,
-            number = recovery.Ring.Epoch.Number,
-            partitions = recovery.Ring.PartitionCount,
-            members = recovery.Ring.Members.Select(member => new { node_id = member.Id.ToString(), address = member.Address }),
-            lost = lost.Select(node => node.ToString()),
-            refusal,
-            next_epoch = next?.Epoch.ToString(),
-            gone = risk.Gone,
-            doubtful = risk.Doubtful,
-            consequences = next is null ? [] : DisasterRecovery.Consequences(recovery.Ring, next),
-            raises_level = next?.Level > recovery.Ring.Level,
-            written = next is not null && arguments.IsConfirmed,
-        }));
+        var ring = recovery.Ring;
+        var report = new RecoveryReport(
+            NodeId: recovery.Node.ToString(),
+            Cluster: ring.Cluster.ToString(),
+            Epoch: ring.Epoch.ToString(),
+            Generation: ring.Epoch.Generation,
+            Number: ring.Epoch.Number,
+            Partitions: ring.PartitionCount,
+            Members: [.. ring.Members.Select(member => new RecoveryReport.Member(member.Id.ToString(), member.Address))],
+            Lost: [.. lost.Select(node => node.ToString())],
+            Refusal: refusal,
+            NextEpoch: next?.Epoch.ToString(),
+            Gone: risk.Gone,
+            Doubtful: risk.Doubtful,
+            Consequences: next is null ? [] : [.. DisasterRecovery.Consequences(ring, next)],
+            RaisesLevel: next?.Level > ring.Level,
+            Written: next is not null && arguments.IsConfirmed);
+        Console.WriteLine(JsonSerializer.Serialize(report, ApiJson.Escaping));
         return refusal is null ? NodeExitCode.Stopped : NodeExitCode.HadToStop;
     }
 }

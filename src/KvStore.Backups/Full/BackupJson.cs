@@ -22,7 +22,7 @@ internal static class BackupJson
         {
             new JsonStringEnumConverter(JsonNamingPolicy.KebabCaseLower, allowIntegerValues: false),
             new WrittenAs<NodeId, string>(id => id.ToString(), NodeOf),
-            new WrittenAs<ClusterId, string>(id => id.ToString(), text => new ClusterId(NodeOf(text).High, NodeOf(text).Low)),
+            new WrittenAs<ClusterId, string>(id => id.ToString(), ClusterOf),
             new WrittenAs<BucketName, string>(name => name.Value, BucketName.Create),
             new WrittenAs<RingEpoch, string>(epoch => epoch.ToString(), EpochOf),
             new WrittenAs<Ring, RingDocument>(RingDocument.Of, document => document.ToRing()),
@@ -38,10 +38,12 @@ internal static class BackupJson
         return options;
     }
 
-    private static NodeId NodeOf(string text) =>
+    public static NodeId NodeOf(string text) =>
         NodeId.TryParse(text, out var id) ? id : throw new FormatException("An id has 32 hexadecimal digits.");
 
-    private static RingEpoch EpochOf(string text) => text.Split('.') is [var generation, var number]
+    public static ClusterId ClusterOf(string text) => new(NodeOf(text).High, NodeOf(text).Low);
+
+    public static RingEpoch EpochOf(string text) => text.Split('.') is [var generation, var number]
         ? new RingEpoch(uint.Parse(generation, CultureInfo.InvariantCulture), ulong.Parse(number, CultureInfo.InvariantCulture))
         : throw new FormatException("An epoch is two numbers with a dot between them.");
 

@@ -1,8 +1,8 @@
 using System.CommandLine;
-using System.Text.Json;
 using KvStore.Cli.Commands;
 using KvStore.Cli.Nodes;
 using KvStore.Cli.Output;
+using KvStore.Http.Contracts.Accounts;
 using static KvStore.Cli.Accounts.AccountRequests;
 
 namespace KvStore.Cli.Accounts;
@@ -10,8 +10,6 @@ namespace KvStore.Cli.Accounts;
 /// <summary>kv account. The ring's members agree on each change, which takes effect on all nodes with the next epoch.</summary>
 internal static class AccountCommands
 {
-    private static readonly string[] RightsFields = ["role", "buckets", "keys", "channels"];
-
     public static Command Create() => new("account", "List and change the accounts with which clients log in.")
     {
         HttpVerb.Create("list", "List the accounts.", List),
@@ -27,40 +25,44 @@ internal static class AccountCommands
         CredentialCommands.AccessKey(),
     };
 
-    private static Task<int> List(VerbContext context) => HttpVerb.Show(context, "/v1/accounts", answer =>
+    private static Task<int> List(VerbContext context) => HttpVerb.Show<AccountListResponse>(context, "/v1/accounts", answer =>
     {
-        string[] rules = answer.Items("accounts").Any(account => account.Items("rules").Any()) ? ["rules"] : [];
-        var table = new TextTable(["account", "enabled", .. RightsFields, "passwords", "certificates", "access keys", .. rules]);
-        foreach (var account in answer.Items("accounts"))
-            table.Add(
+        var showsRules = answer.Accounts.Any(account => account.Rules.Count > 0);
+        string[] titles =
+            ["account", "enabled", "role", "buckets", "keys", "channels", "passwords", "certificates", "access keys"];
+        var table = new TextTable(showsRules ? [.. titles, "rules"] : titles);
+        foreach (var account in answer.Accounts)
+        {
+            object[] values =
             [
-                account.Text("name"), account.Text("enabled"), .. RightsFields.Select(field => account.Text(field)),
-                $"{account.Items("passwords").Count()}", account.Text("certificate_names"),
-                $"{account.Items("access_keys").Count()}", .. rules.Select(field => account.Text(field)),
-            ]);
+                account.Name, account.Enabled, account.Role, account.Buckets, account.Keys, account.Channels,
+                account.Passwords.Count, account.CertificateNames, account.AccessKeys.Count,
+            ];
+            table.AddValues(showsRules ? [.. values, account.Rules] : values);
+        }
         table.Write(Console.Out);
-        foreach (var account in answer.Items("accounts")) WarnOfKeys(account);
+        foreach (var account in answer.Accounts) WarnOfKeys(account);
     });
 
     private static Command Show()
     {
         var name = NameArgument();
         return HttpVerb.Create("show", "Show an account's rights and credentials.", context =>
-            HttpVerb.Show(context, PathOf(context.Parsed.GetValue(name)!), answer =>
+            HttpVerb.Show<AccountResponse>(context, PathOf(context.Parsed.GetValue(name)!), answer =>
             {
-                var account = answer.GetProperty("account");
-                var table = TableOf(account, ["name", "enabled", .. RightsFields]);
-                if (account.Is("anonymous")) table.Add("anonymous", account.Text("anonymous"));
-                foreach (var password in account.Items("passwords")) table.Add("password", Credential(password));
-                foreach (var certificate in account.Items("certificate_names")) table.Add("certificate", certificate.ToString());
-                foreach (var key in account.Items("access_keys")) table.Add("access key", Credential(key));
+                var account = answer.Account;
+                var table = TableOf([("name", account.Name), ("enabled", account.Enabled), .. RightsOf(account)]);
+                if (account.Anonymous) table.AddValues("anonymous", account.Anonymous);
+                foreach (var password in account.Passwords) table.Add("password", $"{password.Id}, created {password.Created}");
+                foreach (var certificate in account.CertificateNames) table.Add("certificate", certificate);
+                foreach (var key in account.AccessKeys) table.Add("access key", $"{key.Id}, created {key.Created}");
                 table.Write(Console.Out);
                 WarnOfKeys(account);
             }), name);
     }
 
-    private static Task<int> WhoAmI(VerbContext context) =>
-        HttpVerb.Show(context, "/v1/whoami", answer => TableOf(answer, ["name", .. RightsFields]).Write(Console.Out));
+    private static Task<int> WhoAmI(VerbContext context) => HttpVerb.Show<WhoAmIResponse>(
+        context, "/v1/whoami", answer => TableOf([("name", answer.Name), .. RightsOf(answer)]).Write(Console.Out));
 
     private static Command New()
     {
@@ -75,18 +77,18 @@ internal static class AccountCommands
         return HttpVerb.Create("create", "Create an account.", async context =>
         {
             var parsed = context.Parsed;
-            var fields = rights.FieldsOf(parsed);
-            if (parsed.GetValue(certificates) is [_, ..] names) fields["certificate_names"] = names;
+            var request = rights.RequestOf(parsed);
+            if (parsed.GetValue(certificates) is [_, ..] names) request = request with { CertificateNames = names };
             if (parsed.GetValue(none) && password.IsGiven(parsed))
                 throw new CliException(ExitCode.Usage, "--no-password excludes the other password options; nothing was changed.");
-            if (password.IsGiven(parsed) || !(parsed.GetValue(none) || fields.ContainsKey("certificate_names")))
+            if (password.IsGiven(parsed) || !(parsed.GetValue(none) || request.CertificateNames is not null))
             {
-                if (await password.Read(parsed, context.Cancelled) is { } given) fields["password"] = given;
-                else fields["generate_password"] = true;
+                var given = await password.Read(parsed, context.Cancelled);
+                request = request with { Password = given, GeneratePassword = given is null };
             }
             var account = parsed.GetValue(name)!;
             return await Change(
-                context, HttpMethod.Put, PathOf(account), fields, reply => $"created: account {account}{RightsIn(reply)}");
+                context, HttpMethod.Put, PathOf(account), request, reply => $"created: account {account}{RightsIn(reply)}");
         }, [name, .. rights.Symbols, certificates, .. password.Symbols, none]);
     }
 
@@ -101,13 +103,12 @@ internal static class AccountCommands
         return HttpVerb.Create("alter", "Change an account's role, rules or patterns.", context =>
         {
             var account = context.Parsed.GetValue(name)!;
-            var fields = rights.FieldsOf(context.Parsed);
-            if (context.Parsed.GetValue(anonymous) is { } isOpen) fields["anonymous"] = isOpen;
-            return fields.Count == 0
+            var request = rights.RequestOf(context.Parsed) with { Anonymous = context.Parsed.GetValue(anonymous) };
+            return request == new AccountRequest()
                 ? throw new CliException(
                     ExitCode.Usage, "give --role, --bucket, --key, --channel or --commands; nothing was changed.")
                 : Change(
-                    context, HttpMethod.Patch, PathOf(account), fields, reply => $"altered: account {account}{RightsIn(reply)}");
+                    context, HttpMethod.Patch, PathOf(account), request, reply => $"altered: account {account}{RightsIn(reply)}");
         }, [name, .. rights.Symbols, anonymous]);
     }
 
@@ -115,7 +116,7 @@ internal static class AccountCommands
     {
         var name = NameArgument();
         return HttpVerb.Create(verb, description, context => Change(
-            context, HttpMethod.Patch, PathOf(context.Parsed.GetValue(name)!), new { enabled = isEnabled },
+            context, HttpMethod.Patch, PathOf(context.Parsed.GetValue(name)!), new AccountRequest { Enabled = isEnabled },
             _ => $"{verb}d: account {context.Parsed.GetValue(name)}"), name);
     }
 
@@ -127,27 +128,31 @@ internal static class AccountCommands
             _ => $"dropped: account {context.Parsed.GetValue(name)}"), name);
     }
 
-    private static TextTable TableOf(JsonElement account, string[] fields)
+    private static TextTable TableOf(IEnumerable<(string Title, object Value)> rows)
     {
         var table = new TextTable("field", "value");
-        foreach (var field in WithRules(account, fields)) table.Add(field, account.Text(field));
+        foreach (var (title, value) in rows) table.AddValues(title, value);
         return table;
     }
 
-    private static string RightsIn(JsonElement answer) => answer.TryGetProperty("account", out var account)
-        ? $" ({string.Join("; ", WithRules(account, RightsFields).Select(field => $"{field} {OrNone(account.Text(field))}"))})"
+    private static string RightsIn(AccountChangeResponse answer) => answer.Account is { } account
+        ? $" ({string.Join("; ", RightsOf(account).Select(row => $"{row.Title} {OrNone(TextTable.CellOf(row.Value))}"))})"
         : "";
 
-    private static string[] WithRules(JsonElement account, string[] fields) =>
-        account.Items("rules").Any() ? [.. fields, "rules"] : fields;
+    private static IEnumerable<(string Title, object Value)> RightsOf(IAccountRights account)
+    {
+        yield return ("role", account.Role);
+        yield return ("buckets", account.Buckets);
+        yield return ("keys", account.Keys);
+        yield return ("channels", account.Channels);
+        if (account.Rules.Count > 0) yield return ("rules", account.Rules);
+    }
 
     private static string OrNone(string text) => text.Length > 0 ? text : "none";
 
-    private static string Credential(JsonElement credential) => $"{credential.Text("id")}, created {credential.Text("created")}";
-
-    private static void WarnOfKeys(JsonElement account)
+    private static void WarnOfKeys(AccountDetails account)
     {
-        foreach (var key in account.Items("access_keys").Where(key => !key.Is("usable")))
-            HttpVerb.Remark($"warning: {CredentialCommands.Unusable(account.Text("name"), key.Text("id"))}");
+        foreach (var key in account.AccessKeys.Where(key => !key.Usable))
+            HttpVerb.Remark($"warning: {CredentialCommands.Unusable(account.Name, key.Id)}");
     }
 }

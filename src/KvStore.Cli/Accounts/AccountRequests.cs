@@ -1,10 +1,10 @@
 using System.CommandLine;
 using System.Net.Http.Json;
-using System.Text.Json;
 using KvStore.Cli.Commands;
 using KvStore.Cli.Nodes;
-using KvStore.Cli.Output;
 using KvStore.Core.Accounts;
+using KvStore.Http.Contracts;
+using KvStore.Http.Contracts.Accounts;
 
 namespace KvStore.Cli.Accounts;
 
@@ -32,23 +32,22 @@ internal static class AccountRequests
     /// <param name="body">The request's JSON body; null for none.</param>
     /// <param name="done">Describes the completed change.</param>
     public static async Task<int> Change(
-        VerbContext context, HttpMethod method, string path, object? body, Func<JsonElement, string> done)
+        VerbContext context, HttpMethod method, string path, object? body, Func<AccountChangeResponse, string> done)
     {
         var (endpoint, _) = await context.Cluster.AnyNode(context.Cancelled);
         using (endpoint)
         {
-            using var content = body is null ? null : JsonContent.Create(body);
-            var answer = await endpoint.Send(method, path, content, context.Cancelled);
+            using var content = body is null ? null : JsonContent.Create(body, options: ApiJson.Options);
+            var answer = await endpoint.Send<AccountChangeResponse>(method, path, content, context.Cancelled);
             return HttpVerb.Say(context, answer, reply => string.Join('\n', ((string?[])
             [
-                $"{done(reply)}, from ring {reply.Text("epoch")} on",
-                Line(reply, "password", "password (shown only now)"),
-                Line(reply, "access_key_id", "access key id"),
-                Line(reply, "secret_access_key", "secret access key (shown only now)"),
+                $"{done(reply)}, from ring {reply.Epoch} on",
+                Line(reply.Password, "password (shown only now)"),
+                Line(reply.AccessKeyId, "access key id"),
+                Line(reply.SecretAccessKey, "secret access key (shown only now)"),
             ]).OfType<string>()));
         }
     }
 
-    private static string? Line(JsonElement answer, string field, string label) =>
-        answer.Text(field) is { Length: > 0 } value ? $"{label}: {value}" : null;
+    private static string? Line(string? value, string label) => value is null ? null : $"{label}: {value}";
 }

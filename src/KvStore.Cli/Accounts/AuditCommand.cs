@@ -1,9 +1,11 @@
 using System.CommandLine;
 using System.Globalization;
-using System.Text.Json;
+using System.Text.Json.Nodes;
 using KvStore.Cli.Commands;
 using KvStore.Cli.Nodes;
 using KvStore.Cli.Output;
+using KvStore.Http.Contracts;
+using KvStore.Http.Contracts.Accounts;
 
 namespace KvStore.Cli.Accounts;
 
@@ -11,8 +13,6 @@ namespace KvStore.Cli.Accounts;
 internal sealed class AuditCommand
 {
     private const int MaxEntries = 10_000;
-
-    private static readonly string[] Fields = ["account", "address", "port", "action", "detail", "outcome"];
 
     private readonly Option<int> _limit = new("--limit")
     {
@@ -51,26 +51,33 @@ internal sealed class AuditCommand
     }
 
     /// <summary>Takes each node's entries newest first, and returns the newest of all, oldest first.</summary>
-    internal static List<(string Node, JsonElement Entry)> Merge(
-        IEnumerable<(string Node, JsonElement Answer)> logs, int limit) =>
+    internal static List<(string Node, AuditResponse.Entry Entry)> Merge(
+        IEnumerable<(string Node, AuditResponse Answer)> logs, int limit) =>
     [
-        .. logs.SelectMany(log => log.Answer.Items("entries").Reverse().Select(entry => (log.Node, Entry: entry)))
-            .OrderBy(line => line.Entry.Text("time"), StringComparer.Ordinal).TakeLast(limit),
+        .. logs.SelectMany(log => log.Answer.Entries.Reverse().Select(entry => (log.Node, Entry: entry)))
+            .OrderBy(line => line.Entry.Time, StringComparer.Ordinal).TakeLast(limit),
     ];
 
-    private static async Task<(string Node, JsonElement? Answer, string Problem)> Ask(
+    private static async Task<(string Node, AuditResponse? Answer, string Problem)> Ask(
         VerbContext context, NodeTarget node, string path)
     {
         if (!node.HasPlace) return (node.Id!, null, "its HTTP address is not known.");
         using var endpoint = context.Cluster.ClientOf(node);
         try
         {
-            return (node.Id!, await endpoint.Get(path, context.Cancelled), "");
+            return (node.Id!, await endpoint.Get<AuditResponse>(path, context.Cancelled), "");
         }
         catch (CliException problem)
         {
             return (node.Id!, null, problem.Message);
         }
+    }
+
+    private static JsonObject WithNode(AuditResponse.Entry entry, string node)
+    {
+        var shown = JsonObject.Create(Json.AsInApi(entry))!;
+        shown.Add(ApiJson.NameOf(nameof(AuditResponse.NodeId)), node);
+        return shown;
     }
 
     private async Task<int> Run(VerbContext context)
@@ -81,25 +88,26 @@ internal sealed class AuditCommand
 
         // A refusal by the first node is the command's failure, because every node would repeat it.
         using var first = cluster.ClientOf(nodes[0]);
-        var own = (Node: nodes[0].Id!, Answer: (JsonElement?)await first.Get(path, context.Cancelled), Problem: "");
+        var entriesOfFirst = await first.Get<AuditResponse>(path, context.Cancelled);
+        var own = (Node: nodes[0].Id!, Answer: (AuditResponse?)entriesOfFirst, Problem: "");
         var others = await Task.WhenAll(nodes.Skip(1).Select(node => Ask(context, node, path)));
         var missing = others.Where(log => log.Answer is null).ToList();
         var entries = Merge(
-            others.Prepend(own).Where(log => log.Answer is not null).Select(log => (log.Node, log.Answer!.Value)),
+            others.Prepend(own).Where(log => log.Answer is not null).Select(log => (log.Node, log.Answer!)),
             context.Parsed.GetValue(_limit));
         if (context.WantsJson)
         {
-            var shown = entries.Select(line =>
-                Fields.Prepend("time").ToDictionary(field => field, field => line.Entry.Text(field))
-                    .Append(new("node_id", line.Node)).ToDictionary());
+            var shown = entries.Select(line => WithNode(line.Entry, line.Node));
             Json.Write(
                 new { schema = 1, whole = missing.Count == 0, missing = missing.Select(log => log.Node), entries = shown });
         }
         else
         {
-            var table = new TextTable(["time", "node", .. Fields]);
+            var table = new TextTable("time", "node", "account", "address", "port", "action", "detail", "outcome");
             foreach (var (node, entry) in entries)
-                table.Add([entry.Text("time"), cluster.NameOf(node), .. Fields.Select(field => entry.Text(field))]);
+                table.AddValues(
+                    entry.Time, cluster.NameOf(node), entry.Account, entry.Address, entry.Port, entry.Action, entry.Detail,
+                    entry.Outcome);
             table.Write(Console.Out);
         }
         foreach (var log in missing)

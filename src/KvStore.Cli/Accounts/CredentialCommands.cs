@@ -1,6 +1,6 @@
 using System.CommandLine;
 using KvStore.Cli.Commands;
-using KvStore.Cli.Output;
+using KvStore.Http.Contracts.Accounts;
 using static KvStore.Cli.Accounts.AccountRequests;
 
 namespace KvStore.Cli.Accounts;
@@ -41,8 +41,8 @@ internal static class CredentialCommands
             var given = await password.Read(context.Parsed, context.Cancelled);
             return await Change(
                 context, HttpMethod.Post, $"{PathOf(account)}/passwords",
-                new { password = given, generate_password = given is null, replace = replaces },
-                reply => $"{(replaces ? "set" : "added")}: password {reply.Text("password_id")} of account {account}");
+                new PasswordRequest { Password = given, GeneratePassword = given is null, Replace = replaces },
+                reply => $"{(replaces ? "set" : "added")}: password {reply.PasswordId} of account {account}");
         }, [name, .. password.Symbols, replace]);
     }
 

@@ -5,6 +5,7 @@ using KvStore.Cli.Commands;
 using KvStore.Cli.Nodes;
 using KvStore.Cli.Output;
 using KvStore.Core.Accounts;
+using KvStore.Http.Contracts.Accounts;
 
 namespace KvStore.Cli.Accounts;
 
@@ -29,12 +30,11 @@ internal sealed class RevocationCommands
         new RevocationCommands().Create("unrevoke", "Remove a certificate from the list of revoked ones.", revokes: false);
 
     public static Command List() => HttpVerb.Create("revoked", "List the revoked certificates.", context =>
-        HttpVerb.Show(context, Route, answer =>
+        HttpVerb.Show<RevocationsResponse>(context, Route, answer =>
         {
-            string[] fields = ["subject", "issuer", "serial", "revoked"];
-            var table = new TextTable(fields);
-            foreach (var certificate in answer.Items("certificates"))
-                table.Add([.. fields.Select(field => certificate.Text(field))]);
+            var table = new TextTable("subject", "issuer", "serial", "revoked");
+            foreach (var certificate in answer.Certificates)
+                table.AddValues(certificate.Subject, certificate.Issuer, certificate.Serial, certificate.Revoked);
             table.Write(Console.Out);
         }));
 

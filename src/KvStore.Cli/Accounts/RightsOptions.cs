@@ -1,5 +1,6 @@
 using System.CommandLine;
 using KvStore.Core.Accounts;
+using KvStore.Http.Contracts.Accounts;
 
 namespace KvStore.Cli.Accounts;
 
@@ -39,20 +40,24 @@ internal sealed class RightsOptions
 
     public Symbol[] Symbols => [_role, _buckets, _keys, _channels, _noChannels, _commands, _manageTables];
 
-    /// <summary>Returns the fields of the request for the options that were given.</summary>
-    public Dictionary<string, object> FieldsOf(ParseResult parsed)
+    /// <summary>Returns a request with the options that were given.</summary>
+    public AccountRequest RequestOf(ParseResult parsed)
     {
-        var fields = new Dictionary<string, object>();
-        if (parsed.GetValue(_role) is { } role) fields["role"] = role;
-        if (parsed.GetValue(_buckets) is [_, ..] buckets) fields["buckets"] = buckets;
-        if (parsed.GetValue(_keys) is [_, ..] keys) fields["keys"] = keys;
-        if (parsed.GetValue(_channels) is [_, ..] channels) fields["channels"] = channels;
+        var channels = OrNull(parsed.GetValue(_channels));
+        if (parsed.GetValue(_noChannels) && channels is not null)
+            throw new CliException(ExitCode.Usage, "--channel and --no-channels cannot be used together; nothing was changed.");
         var rules = (parsed.GetValue(_commands) ?? "").Split(' ', StringSplitOptions.RemoveEmptyEntries).ToList();
         if (parsed.GetValue(_manageTables) is { } manages)
             rules.InsertRange(0, TableRights.Select(right => $"{(manages ? '+' : '-')}{right.ToLowerInvariant()}"));
-        if (rules.Count > 0) fields["commands"] = rules.ToArray();
-        return parsed.GetValue(_noChannels) && !fields.TryAdd("channels", Array.Empty<string>())
-            ? throw new CliException(ExitCode.Usage, "--channel and --no-channels cannot be used together; nothing was changed.")
-            : fields;
+        return new AccountRequest
+        {
+            Role = parsed.GetValue(_role),
+            Buckets = OrNull(parsed.GetValue(_buckets)),
+            Keys = OrNull(parsed.GetValue(_keys)),
+            Channels = parsed.GetValue(_noChannels) ? [] : channels,
+            Commands = OrNull([.. rules]),
+        };
     }
+
+    private static string[]? OrNull(string[]? items) => items is [_, ..] ? items : null;
 }

@@ -5,6 +5,8 @@ using System.Net.Http.Json;
 using System.Text.Json;
 using KvStore.Backups.Full;
 using KvStore.Cli.Nodes;
+using KvStore.Http.Contracts;
+using KvStore.Http.Contracts.Outcomes;
 
 namespace KvStore.Cli.Backups;
 
@@ -27,7 +29,7 @@ internal sealed class CheckpointClient(string place, ClientCredentials keys) : I
     public string Place => place;
 
     public Task Tell(HttpMethod method, string path, CancellationToken cancelled) =>
-        AskOnce<JsonElement>(method, path, cancelled);
+        AskOnce<DoneResponse>(method, path, cancelled);
 
     /// <summary>Sends a request with a short timeout and no retries.</summary>
     public Task<T> AskOnce<T>(HttpMethod method, string path, CancellationToken cancelled) =>
@@ -80,7 +82,7 @@ internal sealed class CheckpointClient(string place, ClientCredentials keys) : I
                 if (answer.StatusCode == HttpStatusCode.Unauthorized)
                     throw new NodeUnavailableException($"{place} does not accept the password in KV_PASSWORD.");
                 if (answer.StatusCode != HttpStatusCode.ServiceUnavailable || attempt == attempts)
-                    throw new NodeUnavailableException((await Body<Refusal>(answer, limit.Token)).Message);
+                    throw new NodeUnavailableException((await Body<ErrorResponse>(answer, limit.Token)).Message);
             }
             catch (Exception problem) when (problem is HttpRequestException or IOException or ObjectDisposedException)
             {
@@ -92,16 +94,17 @@ internal sealed class CheckpointClient(string place, ClientCredentials keys) : I
             {
                 throw new NodeUnavailableException($"{place} did not answer within {timeout.TotalSeconds} seconds.");
             }
-            catch (JsonException)
+            catch (JsonException problem)
             {
-                throw new NodeUnavailableException($"The server at {place} is not a node of this release.");
+                throw new NodeUnavailableException(
+                    $"The server at {place} is not a node of this release ({problem.Message.TrimEnd('.')}).");
             }
             await Task.Delay(BetweenAttempts, cancelled);
         }
     }
 
     private static async Task<T> Body<T>(HttpResponseMessage answer, CancellationToken cancelled) =>
-        await answer.Content.ReadFromJsonAsync<T>(BackupJson.Options, cancelled) ?? throw new JsonException();
+        await answer.Content.ReadFromJsonAsync<T>(ApiJson.Options, cancelled) ?? throw new JsonException();
 
     /// <summary>A piece with an ingested table can exceed the limit of other responses.</summary>
     private static async Task<byte[]> Entries(HttpContent content, CancellationToken cancelled)
@@ -109,6 +112,4 @@ internal sealed class CheckpointClient(string place, ClientCredentials keys) : I
         await content.LoadIntoBufferAsync(BackupFolder.MaxObjectBytes, cancelled);
         return await content.ReadAsByteArrayAsync(cancelled);
     }
-
-    private sealed record Refusal(string Message);
 }

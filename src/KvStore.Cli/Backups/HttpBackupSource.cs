@@ -4,6 +4,8 @@ using KvStore.Backups.Full;
 using KvStore.Core.Identity;
 using KvStore.Core.Placement;
 using KvStore.Data;
+using KvStore.Http.Contracts.Backups;
+using KvStore.Http.Contracts.Buckets;
 
 namespace KvStore.Cli.Backups;
 
@@ -46,11 +48,14 @@ internal sealed class HttpBackupSource : ILogSource, IAsyncDisposable
         {
             for (var question = 0; question < QuestionsForCounts; question++)
             {
-                var buckets = (await _endpoints[asked].AskOnce<BucketList>(HttpMethod.Get, "/v1/buckets", cancelled)).Buckets;
-                foreach (var bucket in buckets)
-                    if (bucket is { Keys: { } keys, Bytes: { } bytes })
-                        counts.TryAdd(bucket.Name, new(bucket.Name, keys, bytes, bucket.Items, bucket.Events, bucket.Snapshots));
-                if (counts.Count >= buckets.Length) break;
+                var reply = await _endpoints[asked].AskOnce<BucketsResponse>(HttpMethod.Get, "/v1/buckets", cancelled);
+                foreach (var bucket in reply.Buckets)
+                {
+                    if (bucket is not { Keys: { } keys, Bytes: { } bytes }) continue;
+                    var name = BucketName.Create(bucket.Name);
+                    counts.TryAdd(name, new(name, keys, bytes, bucket.Items, bucket.Events, bucket.Snapshots));
+                }
+                if (counts.Count >= reply.Buckets.Count) break;
             }
         }
         catch (NodeUnavailableException)
@@ -64,7 +69,7 @@ internal sealed class HttpBackupSource : ILogSource, IAsyncDisposable
     {
         var log = use == LogUse.Follow ? "follow" : "once";
         var path = $"/v1/checkpoints?holder={reader}&log={log}&maxClusterVersion={ClusterVersion.Highest}";
-        var checkpoint = (await _endpoints[node].Ask<Taken>(HttpMethod.Post, path, cancelled)).Checkpoint
+        var checkpoint = (await _endpoints[node].Ask<CheckpointResponse>(HttpMethod.Post, path, cancelled)).Checkpoint
             ?? throw new NodeUnavailableException("It took no checkpoint.");
         if (checkpoint.Node != node)
             throw new NodeUnavailableException(
@@ -80,10 +85,10 @@ internal sealed class HttpBackupSource : ILogSource, IAsyncDisposable
     }
 
     public async Task<CutMark> Position(NodeId node, CancellationToken cancelled) =>
-        (await _endpoints[node].AskOnce<Positioned>(HttpMethod.Get, $"/v1/log?node={node}", cancelled)).Position;
+        (await _endpoints[node].AskOnce<LogResponse>(HttpMethod.Get, $"/v1/log?node={node}", cancelled)).Position;
 
     public async Task<LogSeal> Seal(NodeId node, long stamp, CancellationToken cancelled) =>
-        (await _endpoints[node].Ask<Sealed>(HttpMethod.Post, $"/v1/log/seal?node={node}&stamp={stamp}", cancelled)).Seal;
+        (await _endpoints[node].Ask<SealResponse>(HttpMethod.Post, $"/v1/log/seal?node={node}&stamp={stamp}", cancelled)).Seal;
 
     public Task<LogPiece?> ReadLog(
         NodeId node, string reader, ulong after, long imageOffset, ulong through, CancellationToken cancelled) =>
@@ -105,7 +110,7 @@ internal sealed class HttpBackupSource : ILogSource, IAsyncDisposable
         _endpoints[node].Tell(HttpMethod.Delete, ReaderPath(node, reader), cancelled);
 
     public async Task<string> ChecksumOf(Checkpoint checkpoint, string file, CancellationToken cancelled) =>
-        (await _endpoints[checkpoint.Node].Ask<Summed>(
+        (await _endpoints[checkpoint.Node].Ask<ChecksumResponse>(
             HttpMethod.Get, $"{PathOf(checkpoint)}/checksums/{Uri.EscapeDataString(file)}", cancelled)).Sha256;
 
     public Task Read(Checkpoint checkpoint, string file, long offset, Memory<byte> piece, CancellationToken cancelled) =>
@@ -136,17 +141,4 @@ internal sealed class HttpBackupSource : ILogSource, IAsyncDisposable
             // The node deletes the checkpoint when the lease expires. Any later read of it reports the failure.
         }
     }));
-
-    private sealed record Taken(Checkpoint? Checkpoint);
-
-    private sealed record Positioned(CutMark Position);
-
-    private sealed record Sealed(LogSeal Seal);
-
-    private sealed record Summed(string Sha256);
-
-    private sealed record BucketList(Bucket[] Buckets);
-
-    private sealed record Bucket(
-        BucketName Name, long? Keys = null, long? Bytes = null, long? Items = null, long? Events = null, long? Snapshots = null);
 }

@@ -1,8 +1,8 @@
 using System.Collections.Concurrent;
-using System.Text.Json;
 using KvStore.Backups.Full;
 using KvStore.Cli.Nodes;
 using KvStore.Core.Identity;
+using KvStore.Http.Contracts.Status;
 
 namespace KvStore.Cli.Backups;
 
@@ -55,13 +55,12 @@ internal sealed class MemberEndpoints : IDisposable
     {
         var (endpoint, status) = await access.AnyNode(cancelled);
         endpoint.Dispose();
+        var responder = await access.Members.Responder(status, endpoint.Place, cancelled);
         try
         {
-            var parsed = Parse(status);
-            var responder = await access.Members.Responder(status, endpoint.Place, cancelled);
-            return new MemberEndpoints(access, endpoint.Place, responder.Place, parsed);
+            return new MemberEndpoints(access, endpoint.Place, responder.Place, Parse(status));
         }
-        catch (JsonException)
+        catch (NodeUnavailableException)
         {
             throw new CliException(
                 ExitCode.Failed,
@@ -94,8 +93,22 @@ internal sealed class MemberEndpoints : IDisposable
         foreach (var endpoint in _endpoints.Values.Append(_entry)) endpoint.Dispose();
     }
 
-    private static Status Parse(JsonElement status) =>
-        status.Deserialize<Status>(BackupJson.Options) ?? throw new JsonException();
+    /// <exception cref="NodeUnavailableException">An id or the epoch is malformed.</exception>
+    private static Status Parse(NodeStatus status)
+    {
+        try
+        {
+            var cluster = BackupJson.ClusterOf(status.Cluster);
+            var epoch = BackupJson.EpochOf(status.RingEpoch);
+            var members = status.Members.Select(
+                member => new Member(BackupJson.NodeOf(member.NodeId), member.Reachable, member.Http, member.Address));
+            return new Status(BackupJson.NodeOf(status.NodeId), cluster, epoch, [.. members], status.Directory);
+        }
+        catch (Exception problem) when (problem is FormatException or OverflowException)
+        {
+            throw new NodeUnavailableException($"Its status is not that of a node. {problem.Message}");
+        }
+    }
 
     private string? PlaceOf(Member member) =>
         _access.Members.PlaceOf($"{member.NodeId}", member.Http, member.Address, _entry.Place);
@@ -138,13 +151,13 @@ internal sealed class MemberEndpoints : IDisposable
     {
         try
         {
-            var reply = await _entry.AskOnce<JsonElement>(HttpMethod.Get, "/v1/status", cancelled);
+            var reply = await _entry.AskOnce<NodeStatus>(HttpMethod.Get, "/v1/status", cancelled);
             var status = Parse(reply);
             var isKnownToWork = _endpoints.ContainsKey(status.NodeId) && !_problems.ContainsKey(status.NodeId);
             if (isKnownToWork || status.Cluster != Cluster || IsCopy(status)) return null;
             return (status.NodeId, (await _access.Members.Responder(reply, _entry.Place, cancelled)).Place);
         }
-        catch (Exception problem) when (problem is NodeUnavailableException or JsonException)
+        catch (NodeUnavailableException)
         {
             // The next search tries again.
             return null;
@@ -155,7 +168,7 @@ internal sealed class MemberEndpoints : IDisposable
     {
         try
         {
-            var status = await _endpoints[node].AskOnce<Status>(HttpMethod.Get, "/v1/status", cancelled);
+            var status = Parse(await _endpoints[node].AskOnce<NodeStatus>(HttpMethod.Get, "/v1/status", cancelled));
             if (WhyNotOf(node, status) is not { } mismatch)
             {
                 if (status.Directory is { } directory) _directories[node] = directory;
@@ -194,8 +207,8 @@ internal sealed class MemberEndpoints : IDisposable
         return areBothHere && !RealPath.AreSame(former, directory);
     }
 
-    private sealed record Status(
-        NodeId NodeId, ClusterId Cluster, RingEpoch RingEpoch, Member[] Members, int Level = 0, string? Directory = null);
+    /// <summary>The part of a node's status that the search needs, with its ids parsed.</summary>
+    private sealed record Status(NodeId NodeId, ClusterId Cluster, RingEpoch RingEpoch, Member[] Members, string? Directory);
 
-    private sealed record Member(NodeId NodeId, bool Reachable, string? Http = null, string? Address = null);
+    private sealed record Member(NodeId NodeId, bool Reachable, string? Http, string Address);
 }

@@ -1,8 +1,7 @@
-using System.Text.Json;
 using KvStore.Backups.Continuous;
 using KvStore.Backups.Full;
 using KvStore.Cli.Nodes;
-using KvStore.Cli.Output;
+using KvStore.Http.Contracts.Status;
 
 namespace KvStore.Cli.Backups;
 
@@ -16,16 +15,12 @@ internal static class ReportedNames
     {
         var (endpoint, status) = await context.Cluster.AnyNode(context.Cancelled);
         endpoint.Dispose();
-        var reported = status.Items("backups").ToDictionary(backup => backup.Text("name"), TimeOf);
+        var reported = status.Backups.ToDictionary(backup => backup.Name, TimeOf);
         var isStillAt = FollowerNames.LookBeside(
             folder, writer, place => Destinations.Open(place, context.Cancelled).ReadCatalog());
         return new FollowerNames(reported, isStillAt) { Kv = Installation.Kv };
     }
 
-    private static DateTimeOffset? TimeOf(JsonElement backup)
-    {
-        if (backup.TryGetProperty("lost", out var lost) && lost.GetBoolean()) return FollowerNames.Lost;
-        var time = backup.GetProperty("restorable_through");
-        return time.ValueKind == JsonValueKind.String ? time.GetDateTimeOffset() : null;
-    }
+    private static DateTimeOffset? TimeOf(NodeStatus.Backup backup) =>
+        backup.Lost ? FollowerNames.Lost : backup.RestorableThrough;
 }

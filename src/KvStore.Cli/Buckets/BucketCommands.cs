@@ -2,6 +2,8 @@ using System.CommandLine;
 using KvStore.Cli.Commands;
 using KvStore.Cli.Nodes;
 using KvStore.Cli.Output;
+using KvStore.Http.Contracts.Buckets;
+using KvStore.Http.Contracts.Outcomes;
 
 namespace KvStore.Cli.Buckets;
 
@@ -22,18 +24,16 @@ internal static class BucketCommands
         Drop(),
     };
 
-    private static Task<int> List(VerbContext context) => HttpVerb.Show(context, "/v1/buckets", answer =>
+    private static Task<int> List(VerbContext context) => HttpVerb.Show<BucketsResponse>(context, "/v1/buckets", answer =>
     {
         var table = new TextTable(
             "bucket", "policy", "n", "r", "w", "pr", "pw", "dw", "sloppy", "ttl s", "created", "placement", "keys", "bytes",
             "items", "events", "snapshots", "max bytes", "when full", "split-brain protection", "evict by");
-        foreach (var bucket in answer.Items("buckets"))
-            table.Add(
-                bucket.Text("name"), bucket.Text("policy"), bucket.Text("n"), bucket.Text("r"), bucket.Text("w"),
-                bucket.Text("pr"), bucket.Text("pw"), bucket.Text("dw"), bucket.Text("sloppy"), bucket.Text("ttl_seconds"),
-                bucket.Text("created"), bucket.Text("placement"), bucket.Text("keys"), bucket.Text("bytes"),
-                bucket.Text("items"), bucket.Text("events"), bucket.Text("snapshots"), bucket.Text("max_bytes"),
-                bucket.Text("when_full"), bucket.Text("split_brain_protection"), bucket.Text("evict_by"));
+        foreach (var bucket in answer.Buckets)
+            table.AddValues(
+                bucket.Name, bucket.Policy, bucket.N, bucket.R, bucket.W, bucket.Pr, bucket.Pw, bucket.Dw, bucket.Sloppy,
+                bucket.TtlSeconds, bucket.Created, bucket.Placement, bucket.Keys, bucket.Bytes, bucket.Items, bucket.Events,
+                bucket.Snapshots, bucket.MaxBytes, bucket.WhenFull, bucket.SplitBrainProtection, bucket.EvictBy);
         table.Write(Console.Out);
     });
 
@@ -90,17 +90,17 @@ internal static class BucketCommands
         var (endpoint, _) = await context.Cluster.AnyNode(context.Cancelled);
         using (endpoint)
         {
-            var buckets = await endpoint.Get("/v1/buckets?counts=false", context.Cancelled);
-            var isImplicit = buckets.Items("databases").Any(database => database.Text("name") == name);
-            if (!isImplicit && buckets.Items("buckets").Any(bucket => bucket.Text("name") == name) != mustExist)
+            var buckets = await endpoint.Get<BucketsResponse>("/v1/buckets?counts=false", context.Cancelled);
+            var isImplicit = buckets.Databases.Any(database => database.Name == name);
+            if (!isImplicit && buckets.Buckets.Any(bucket => bucket.Name == name) != mustExist)
                 throw new CliException(ExitCode.Failed, mustExist
                     ? $"there is no bucket '{name}'; nothing was changed. "
                         + "kv bucket list shows all buckets, kv bucket create makes a new one."
                     : $"bucket '{name}' exists already; nothing was changed. Use kv bucket change, or another name.");
-            var answer = await endpoint.Send(
+            var answer = await endpoint.Send<ChangeResponse>(
                 HttpMethod.Put, $"/v1/buckets/{Uri.EscapeDataString(name)}?{query}", context.Cancelled);
             return HttpVerb.Say(context, answer, reply =>
-                $"{(mustExist ? "changed" : "created")}: bucket {name}, from ring {reply.Text("epoch")} on");
+                $"{(mustExist ? "changed" : "created")}: bucket {name}, from ring {reply.Epoch} on");
         }
     }
 
@@ -116,7 +116,7 @@ internal static class BucketCommands
             if (Confirmation.IsNeeded(context.Parsed, yes)) await ConfirmLoss(context, bucket);
             return await HttpVerb.Do(
                 context, HttpMethod.Post, $"/v1/buckets/{Uri.EscapeDataString(bucket)}/empty{query}",
-                reply => $"emptied: bucket {bucket}, from ring {reply.Text("epoch")} on");
+                reply => $"emptied: bucket {bucket}, from ring {reply.Epoch} on");
         }, name, placement, yes);
     }
 
@@ -137,7 +137,7 @@ internal static class BucketCommands
             if (Confirmation.IsNeeded(context.Parsed, yes)) await ConfirmLoss(context, bucket);
             return await HttpVerb.Do(
                 context, HttpMethod.Delete, $"/v1/buckets/{Uri.EscapeDataString(bucket)}",
-                reply => $"dropped: bucket {bucket} with everything in it, from ring {reply.Text("epoch")} on");
+                reply => $"dropped: bucket {bucket} with everything in it, from ring {reply.Epoch} on");
         }, name, yes);
     }
 

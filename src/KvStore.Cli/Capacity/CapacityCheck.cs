@@ -1,5 +1,4 @@
 using System.CommandLine;
-using System.Text.Json;
 using Akka.Actor;
 using KvStore.Cli.Commands;
 using KvStore.Cli.Nodes;
@@ -8,6 +7,7 @@ using KvStore.Core.Binary;
 using KvStore.Core.Buckets;
 using KvStore.Core.Identity;
 using KvStore.Core.Placement;
+using KvStore.Http.Contracts.Status;
 using KvStore.Transfer;
 using KvStore.Transfer.Keys;
 using KvStore.Transfer.Loading;
@@ -44,7 +44,7 @@ internal sealed class CapacityCheck(VerbContext context)
     }
 
     /// <summary>Like the other overload, given a node's status.</summary>
-    public async Task<IReadOnlyList<string>> Run(IReadOnlyList<BucketLoad> loads, JsonElement status)
+    public async Task<IReadOnlyList<string>> Run(IReadOnlyList<BucketLoad> loads, NodeStatus status)
     {
         var limited = loads.Where(load => load.Bucket is { MaxBytes: > 0 } && load.Volume.Bytes > 0).ToList();
         var mayFillDisk = DiskDemand.Of(status, loads, load => load.Volume.Bytes) is { Fits: false };
@@ -62,7 +62,7 @@ internal sealed class CapacityCheck(VerbContext context)
 
     private long BytesThere(BucketLoad load) => _contents.GetValueOrDefault(load.Name.Value)?.Bytes ?? 0;
 
-    private async Task CheckDisks(JsonElement status, IReadOnlyList<BucketLoad> loads)
+    private async Task CheckDisks(NodeStatus status, IReadOnlyList<BucketLoad> loads)
     {
         var growths = new Dictionary<BucketName, Growth>();
         foreach (var load in loads) growths[load.Name] = await GrowthOf(load);

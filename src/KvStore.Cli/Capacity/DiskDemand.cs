@@ -1,5 +1,4 @@
-using System.Text.Json;
-using KvStore.Cli.Output;
+using KvStore.Http.Contracts.Status;
 using KvStore.Transfer.Loading;
 
 namespace KvStore.Cli.Capacity;
@@ -15,28 +14,25 @@ internal sealed record DiskDemand(string Node, long FreeBytes, long PlainBytes, 
 
     public bool FitsCompressed => CompressedBytes <= FreeBytes;
 
-    /// <summary>Returns null if no node reports its free space, as before release 0.5.0.</summary>
+    /// <summary>Returns null if the free space of no node is known.</summary>
     /// <param name="status">The reply to <c>GET /v1/status</c>.</param>
     /// <param name="loads">The data.</param>
     /// <param name="growthOf">Returns the bytes that a load adds to its bucket.</param>
-    public static DiskDemand? Of(JsonElement status, IEnumerable<BucketLoad> loads, Func<BucketLoad, long> growthOf)
+    public static DiskDemand? Of(NodeStatus status, IEnumerable<BucketLoad> loads, Func<BucketLoad, long> growthOf)
     {
-        var members = status.Items("members").ToList();
-        var reporting = members.FindAll(member => FreeBytesOf(member) is not null);
+        var members = status.Members;
+        var reporting = members.Where(member => member.FreeBytes is not null).ToList();
         if (reporting.Count == 0) return null;
         var plain = 0.0;
         var compressed = 0.0;
         foreach (var load in loads)
         {
-            var copies = load.Bucket is { IsStrong: false } bucket ? bucket.Quorum.N : status.GetProperty("quorum").Number("n");
+            var copies = load.Bucket is { IsStrong: false } bucket ? bucket.Quorum.N : status.Quorum.N;
             var share = (double)growthOf(load) * Math.Min(copies, members.Count) / members.Count;
             plain += share;
             compressed += share * load.Volume.CompressedFraction;
         }
-        var fullest = reporting.MinBy(FreeBytesOf);
-        return new DiskDemand(fullest.Text("address"), FreeBytesOf(fullest)!.Value, (long)plain, (long)compressed);
+        var fullest = reporting.MinBy(member => member.FreeBytes)!;
+        return new DiskDemand(fullest.Address, fullest.FreeBytes!.Value, (long)plain, (long)compressed);
     }
-
-    private static long? FreeBytesOf(JsonElement member) =>
-        member.TryGetProperty("free_bytes", out var free) && free.ValueKind == JsonValueKind.Number ? free.GetInt64() : null;
 }

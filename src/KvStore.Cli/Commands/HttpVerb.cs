@@ -1,8 +1,8 @@
 using System.CommandLine;
-using System.Text.Json;
-using System.Text.Json.Nodes;
 using KvStore.Cli.Nodes;
 using KvStore.Cli.Output;
+using KvStore.Http.Contracts;
+using KvStore.Http.Contracts.Outcomes;
 
 namespace KvStore.Cli.Commands;
 
@@ -49,32 +49,35 @@ internal static class HttpVerb
     /// <summary>
     /// Prints the response of the first available node: unchanged with --json, otherwise through the given formatter.
     /// </summary>
-    public static async Task<int> Show(VerbContext context, string path, Action<JsonElement> write)
+    public static async Task<int> Show<T>(VerbContext context, string path, Action<T> write)
+        where T : ApiResponse
     {
         var (endpoint, _) = await context.Cluster.AnyNode(context.Cancelled);
         using (endpoint)
         {
-            var answer = await endpoint.Get(path, context.Cancelled);
-            if (context.WantsJson) Json.Write(answer);
+            var answer = await endpoint.Get<T>(path, context.Cancelled);
+            if (context.WantsJson) Json.Write(Json.AsReceived(answer));
             else write(answer);
             return ExitCode.Done;
         }
     }
 
     /// <summary>Sends a request to the first available node and prints the result.</summary>
-    public static async Task<int> Do(VerbContext context, HttpMethod method, string path, Func<JsonElement, string> words)
+    public static async Task<int> Do(VerbContext context, HttpMethod method, string path, Func<ChangeResponse, string> words)
     {
         var (endpoint, _) = await context.Cluster.AnyNode(context.Cancelled);
-        using (endpoint) return Say(context, await endpoint.Send(method, path, context.Cancelled), words);
+        using (endpoint) return Say(context, await endpoint.Send<ChangeResponse>(method, path, context.Cancelled), words);
     }
 
     /// <summary>Prints the reply to a change, and returns the exit code.</summary>
-    public static int Say(VerbContext context, JsonElement answer, Func<JsonElement, string> words)
+    public static int Say<T>(VerbContext context, T answer, Func<T, string> words)
+        where T : ChangeResponse
     {
         if (context.WantsJson)
         {
-            var printed = JsonObject.Create(answer)!;
-            if (!IsAppliedEverywhere(answer)) printed["outcome"] = Json.OutcomeOf(isComplete: false);
+            var printed = Json.AsReceived(answer);
+            if (!IsAppliedEverywhere(answer))
+                printed[ApiJson.NameOf(nameof(answer.Outcome))] = Json.OutcomeOf(isComplete: false);
             Json.Write(printed);
         }
         else
@@ -86,17 +89,17 @@ internal static class HttpVerb
     }
 
     /// <summary>The reply to a change of buckets or sites has a message only if it names members that lack the change.</summary>
-    public static bool IsAppliedEverywhere(JsonElement answer) =>
-        !answer.Items("unconfirmed").Any() && answer.Text("message").Length == 0;
+    public static bool IsAppliedEverywhere(ChangeResponse answer) =>
+        answer.Unconfirmed is null or [] && answer.Message.Length == 0;
 
     /// <summary>Names the members that have not confirmed a change. One that seems down may be cut off, and serving.</summary>
-    public static int ExitCodeOfChange(VerbContext context, JsonElement answer)
+    public static int ExitCodeOfChange(VerbContext context, ChangeResponse answer)
     {
         if (IsAppliedEverywhere(answer)) return ExitCode.Done;
 
-        var nodes = answer.Items("unconfirmed").Select(node => $"node {context.Cluster.NameOf(node.ToString())}").ToList();
+        var nodes = (answer.Unconfirmed ?? []).Select(node => $"node {context.Cluster.NameOf(node)}").ToList();
         var remark = nodes.Count == 0
-            ? answer.Text("message")
+            ? answer.Message
             : $"the change is made, but not applied yet at {string.Join(", ", nodes)}. A node applies it when it reaches the "
                 + "others; until then, a running node decides as before. Reconnect or stop these nodes.";
         Remark(remark);
@@ -104,34 +107,37 @@ internal static class HttpVerb
     }
 
     /// <summary>Queries every node and prints a row for each. Returns exit code 1 if any node does not respond.</summary>
-    public static async Task<int> ShowAll(VerbContext context, HttpMethod method, string path, params string[] fields) =>
-        WriteAll(context, await context.Cluster.AskAll(method, path, context.Cancelled), fields);
+    public static async Task<int> ShowAll<T>(VerbContext context, string path, OutputColumn<T>[] columns)
+        where T : ApiResponse =>
+        WriteAll(context, await context.Cluster.AskAll<T>(HttpMethod.Get, path, context.Cancelled), columns);
 
     /// <summary>Prints a row for each node, or one JSON document, and returns the exit code.</summary>
-    public static int WriteAll(
-        VerbContext context, IReadOnlyList<(NodeTarget Node, JsonElement? Answer)> answers, string[] fields)
+    public static int WriteAll<T>(
+        VerbContext context, IReadOnlyList<(NodeTarget Node, T? Answer)> answers, OutputColumn<T>[] columns)
+        where T : ApiResponse
     {
         if (context.WantsJson) return WriteJson(context, answers);
-        var table = new TextTable(["node", "state", .. fields.Select(field => field.Replace('_', ' '))]);
+        var table = new TextTable(["node", "state", .. columns.Select(column => column.Title)]);
         foreach (var (node, answer) in answers)
-            table.Add(
-                [
-                    node.Name, answer is null ? "no answer" : "up",
-                    .. fields.Select(field => answer is { } reply ? reply.Text(field) : ""),
-                ]);
+        {
+            var cells = columns.Select(column => answer is null ? "" : column.CellOf(answer));
+            table.Add([node.Name, answer is null ? "no answer" : "up", .. cells]);
+        }
         table.Write(Console.Out);
         return ExitCodeOf(context, answers);
     }
 
     /// <summary>Prints the responses of all nodes as one document, and returns the exit code.</summary>
-    public static int WriteJson(VerbContext context, IReadOnlyList<(NodeTarget Node, JsonElement? Answer)> answers)
+    public static int WriteJson<T>(VerbContext context, IReadOnlyList<(NodeTarget Node, T? Answer)> answers)
+        where T : ApiResponse
     {
-        var nodes = answers.Select(answer => new { node = answer.Node.Name, answer = answer.Answer });
+        var nodes = answers.Select(answer => new { node = answer.Node.Name, answer = Json.AsReceived(answer.Answer) });
         Json.Write(new { schema = 1, whole = answers.All(answer => answer.Answer is not null), nodes });
         return ExitCodeOf(context, answers);
     }
 
-    public static int ExitCodeOf(VerbContext context, IReadOnlyList<(NodeTarget Node, JsonElement? Answer)> answers)
+    public static int ExitCodeOf<T>(VerbContext context, IReadOnlyList<(NodeTarget Node, T? Answer)> answers)
+        where T : ApiResponse
     {
         var silent = answers.Where(answer => answer.Answer is null).Select(answer => answer.Node).ToList();
         RemarkSilent(context, silent);

@@ -1,6 +1,5 @@
 using System.Globalization;
-using System.Text.Json;
-using KvStore.Cli.Output;
+using KvStore.Http.Contracts.Keys;
 
 namespace KvStore.Cli.Demo;
 
@@ -9,10 +8,10 @@ namespace KvStore.Cli.Demo;
 /// <param name="Clock">The entries of the vector clock.</param>
 internal sealed record DemoCopy(IReadOnlyList<DemoCopy.Version> Versions, IReadOnlyList<DemoCopy.Dot> Clock)
 {
-    public static DemoCopy Of(JsonElement copy)
+    public static DemoCopy Of(ExplainResponse.Copy copy)
     {
-        var versions = copy.Items("versions").Select(one => new Version(one.Text("value"), Dot.Parse(one.Text("dot"))));
-        var entries = copy.Text("clock").Trim('{', '}').Split(", ", StringSplitOptions.RemoveEmptyEntries);
+        var versions = copy.Versions.Select(one => new Version(one.Value ?? "", Dot.Parse(one.Dot)));
+        var entries = copy.Clock.Trim('{', '}').Split(", ", StringSplitOptions.RemoveEmptyEntries);
         return new DemoCopy([.. versions.OrderBy(one => one.Value, StringComparer.Ordinal)], [.. entries.Select(Dot.Parse)]);
     }
 

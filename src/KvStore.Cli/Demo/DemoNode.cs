@@ -3,10 +3,12 @@ using System.Globalization;
 using System.Net;
 using System.Net.Http.Headers;
 using System.Text;
-using System.Text.Json;
 using KvStore.Cli.LocalCluster;
 using KvStore.Cli.Nodes;
-using KvStore.Cli.Output;
+using KvStore.Http.Contracts;
+using KvStore.Http.Contracts.Keys;
+using KvStore.Http.Contracts.Maintenance;
+using KvStore.Http.Contracts.Outcomes;
 
 namespace KvStore.Cli.Demo;
 
@@ -32,61 +34,62 @@ internal sealed class DemoNode(LocalNode node) : IDisposable
     /// <exception cref="CliException">A node of another cluster has taken this node's port.</exception>
     public async Task RequireIdentity(CancellationToken cancelled)
     {
-        var status = await _api.Get("/v1/status", cancelled);
-        if (status.Text("node_id") != Id)
+        var status = await _api.GetStatus(cancelled);
+        if (status.NodeId != Id)
             throw new CliException(ExitCode.Failed, $"another program has taken port {node.HttpPort} from {this}.");
     }
 
     /// <summary>Returns the ids of the members that this node reaches, including its own.</summary>
     public async Task<IReadOnlyList<string>> ReachableMembers(CancellationToken cancelled)
     {
-        var status = await _api.Get("/v1/status", cancelled);
-        return [.. status.Items("members").Where(member => member.Is("reachable")).Select(member => member.Text("node_id"))];
+        var status = await _api.GetStatus(cancelled);
+        return [.. status.Members.Where(member => member.Reachable).Select(member => member.NodeId)];
     }
 
     /// <summary>Returns N, R and W of the default bucket.</summary>
     public async Task<(int N, int R, int W)> Quorum(CancellationToken cancelled)
     {
-        var status = await _api.Get("/v1/status", cancelled);
-        var quorum = status.GetProperty("quorum");
-        return (quorum.Number("n"), quorum.Number("r"), quorum.Number("w"));
+        var status = await _api.GetStatus(cancelled);
+        var quorum = status.Quorum;
+        return (quorum.N, quorum.R, quorum.W);
     }
 
     public async Task<bool> IsFirstPrimaryOf(string key, CancellationToken cancelled)
     {
-        var location = await _api.Get($"/v1/locate?key={key}", cancelled);
-        return location.Items("nodes").First().Text("node_id") == Id;
+        var location = await _api.Get<LocateResponse>($"/v1/locate?key={key}", cancelled);
+        return location.Nodes[0].NodeId == Id;
     }
 
     /// <summary>Returns this node's own copy of a key. Unlike a read, the request repairs nothing.</summary>
     public async Task<DemoCopy> Inspect(string key, CancellationToken cancelled)
     {
-        var explanation = await _api.Get($"/v1/explain?key={key}", cancelled);
-        return DemoCopy.Of(explanation.Items("copies").Single(copy => copy.Text("node_id") == Id));
+        var explanation = await _api.Get<ExplainResponse>($"/v1/explain?key={key}", cancelled);
+        return DemoCopy.Of(explanation.Copies.Single(copy => copy.NodeId == Id));
     }
 
     public async Task<RepairCounts> CountRepairs(CancellationToken cancelled)
     {
-        var hints = await _api.Get("/v1/hints", cancelled);
-        var antiEntropy = await _api.Get("/v1/anti-entropy", cancelled);
+        var hints = await _api.Get<HintsResponse>("/v1/hints", cancelled);
+        var antiEntropy = await _api.Get<AntiEntropyResponse>("/v1/anti-entropy", cancelled);
         var metrics = await _http.GetStringAsync(new Uri("/metrics", UriKind.Relative), cancelled);
         var readRepairs = metrics.Split('\n').Where(line => line.StartsWith(ReadRepairsMetric, StringComparison.Ordinal))
             .Sum(ValueOfSample);
-        return new RepairCounts(hints.Number("delivered"), readRepairs, antiEntropy.Number("keys_received"));
+        return new RepairCounts(hints.Delivered, readRepairs, antiEntropy.KeysReceived);
     }
 
     /// <summary>Returns the number of hints that this node has yet to deliver to another.</summary>
     public async Task<int> HintsFor(DemoNode target, CancellationToken cancelled)
     {
-        var hints = await _api.Get("/v1/hints", cancelled);
-        return hints.Items("owners").Where(owner => owner.Text("node_id") == target.Id).Sum(owner => owner.Number("hints"));
+        var hints = await _api.Get<HintsResponse>("/v1/hints", cancelled);
+        return hints.Owners.Where(owner => owner.NodeId == target.Id).Sum(owner => owner.Hints);
     }
 
     /// <summary>Blocks the links between this node and the others, as the web UI's playground does.</summary>
     public Task Isolate(CancellationToken cancelled) =>
-        _api.Send(HttpMethod.Post, $"/page/api/playground/split?node={Number}", cancelled);
+        _api.Send<PlayResponse>(HttpMethod.Post, $"/page/api/playground/split?node={Number}", cancelled);
 
-    public Task Reconnect(CancellationToken cancelled) => _api.Send(HttpMethod.Post, "/page/api/playground/heal", cancelled);
+    public Task Reconnect(CancellationToken cancelled) =>
+        _api.Send<PlayResponse>(HttpMethod.Post, "/page/api/playground/heal", cancelled);
 
     /// <summary>Reads a key. Returns its values in order, and its causal context.</summary>
     public async Task<(IReadOnlyList<string> Values, EntityTagHeaderValue Context)> Get(string key, CancellationToken cancelled)
@@ -130,8 +133,8 @@ internal sealed class DemoNode(LocalNode node) : IDisposable
 
     private static string[] SiblingsIn(string body) =>
     [
-        .. JsonSerializer.Deserialize<JsonElement>(body).Items("siblings")
-            .Select(sibling => Encoding.UTF8.GetString(sibling.GetProperty("base64").GetBytesFromBase64()))
+        .. ApiJson.Read<SiblingsResponse>(body).Siblings
+            .Select(sibling => Encoding.UTF8.GetString(sibling.Base64.Span))
             .Order(StringComparer.Ordinal),
     ];
 

@@ -1,7 +1,7 @@
 namespace KvStore.Cli.Demo;
 
 /// <summary>How often each of the three mechanisms has updated a stale replica.</summary>
-internal readonly record struct RepairCounts(int HintsDelivered, int ReadRepairs, int AntiEntropyKeys)
+internal readonly record struct RepairCounts(long HintsDelivered, int ReadRepairs, long AntiEntropyKeys)
 {
     public bool AreOnlyHints => HintsDelivered > 0 && ReadRepairs == 0 && AntiEntropyKeys == 0;
 

@@ -1,12 +1,12 @@
 using System.CommandLine;
 using System.Text;
-using System.Text.Json;
 using KvStore.Cli.Commands;
 using KvStore.Cli.Nodes;
 using KvStore.Cli.Output;
 using KvStore.Cli.Transfer;
 using KvStore.Core.Identity;
 using KvStore.Core.Journals;
+using KvStore.Http.Contracts.Journals;
 
 namespace KvStore.Cli.Journals;
 
@@ -16,8 +16,6 @@ internal sealed class JournalCommands
     private const int PageRows = 1000;
 
     private static readonly TimeSpan RetriesFor = TimeSpan.FromSeconds(30);
-
-    private static readonly string[] EventColumns = ["sequence", "time", "tags", "serializer", "manifest", "payload"];
 
     private readonly Option<string> _bucket = BucketOption();
     private readonly Argument<string> _id = new("id") { Description = "the persistence id" };
@@ -40,11 +38,11 @@ internal sealed class JournalCommands
             ? $"{argument.Name}={Uri.EscapeDataString(name)}"
             : throw BulkOptions.Wrong($"The {argument.Name} must have 1 to {JournalKeys.MaxNameBytes} bytes.");
 
-    private static async Task<JsonElement> Read(FailoverClient nodes, string path, CancellationToken cancelled)
+    private static async Task<JournalPage<TRow>> Read<TRow>(FailoverClient nodes, string path, CancellationToken cancelled)
     {
         try
         {
-            return await nodes.Insist(node => node.Send(HttpMethod.Get, path, cancelled), cancelled);
+            return await nodes.Insist(node => node.Send<JournalPage<TRow>>(HttpMethod.Get, path, cancelled), cancelled);
         }
         catch (CliException problem) when (problem.ExitCode == ExitCode.Unknown)
         {
@@ -57,32 +55,31 @@ internal sealed class JournalCommands
         Symbol[] range = [_after, _last, _count, _follow, _bucket];
         return new Command("journal", "Show, purge, import and export the events of Akka.Persistence.")
         {
-            HttpVerb.Create("list", "List the event journals.", context =>
-                Print(context, "/v1/journals?", "bucket", "state", "slices", "all_events", "events", "snapshots", "bytes")),
+            HttpVerb.Create(
+                "list", "List the event journals.", context => Print(context, "/v1/journals?", JournalColumns.Journals)),
             HttpVerb.Create(
                 "ids", "List the persistence ids.",
                 context => Print(
                     context, $"{PathOf(context)}/ids?prefix={Uri.EscapeDataString(context.Parsed.GetValue(_prefix) ?? "")}",
-                    "id", "highest", "deleted_to", "purging"),
+                    JournalColumns.Ids),
                 _prefix, _count, _bucket),
             HttpVerb.Create(
                 "tags", "List the tags with their last offsets.",
-                context => Print(context, $"{PathOf(context)}/tags?", "tag", "last_offset"), _count, _bucket),
+                context => Print(context, $"{PathOf(context)}/tags?", JournalColumns.Tags), _count, _bucket),
             HttpVerb.Create(
                 "events", "Print the events of a persistence id.",
-                context => Print(context, $"{PathOf(context)}/events?{Named(context, _id)}", EventColumns), [_id, .. range]),
+                context => Print(context, $"{PathOf(context)}/events?{Named(context, _id)}", JournalColumns.Events),
+                [_id, .. range]),
             HttpVerb.Create(
                 "tag", "Print the events that have a tag.",
-                context => Print(context, $"{PathOf(context)}/events?{Named(context, _tag)}", ["offset", "id", .. EventColumns]),
+                context => Print(context, $"{PathOf(context)}/events?{Named(context, _tag)}", JournalColumns.IndexedEvents),
                 [_tag, .. range]),
             HttpVerb.Create(
                 "all", "Print the events of all persistence ids.",
-                context => Print(context, $"{PathOf(context)}/events?", ["offset", "id", .. EventColumns]), range),
+                context => Print(context, $"{PathOf(context)}/events?", JournalColumns.IndexedEvents), range),
             HttpVerb.Create(
                 "snapshots", "Print the snapshots of a persistence id.",
-                context => Print(
-                    context, $"{PathOf(context)}/snapshots?{Named(context, _id)}",
-                    "sequence", "time", "serializer", "manifest", "bytes", "payload"),
+                context => Print(context, $"{PathOf(context)}/snapshots?{Named(context, _id)}", JournalColumns.Snapshots),
                 _id, _after, _count, _bucket),
             HttpVerb.Create("purge", "Erase a persistence id with its events, snapshots and tags.", Purge, _id, _yes, _bucket),
             JournalImportCommand.Create(),
@@ -96,7 +93,7 @@ internal sealed class JournalCommands
             : throw BulkOptions.Wrong(wrong);
 
     /// <summary>Unless it follows, a list of events ends with the page that reaches what was its end at the start.</summary>
-    private async Task<int> Print(VerbContext context, string path, params string[] columns)
+    private async Task<int> Print<TRow>(VerbContext context, string path, OutputColumn<TRow>[] columns)
     {
         var parsed = context.Parsed;
         var cancelled = context.Cancelled;
@@ -108,23 +105,23 @@ internal sealed class JournalCommands
         var follows = parsed.GetValue(_follow);
         var start = $"after={after}&last={last}";
         var end = default(long?);
-        var printer = new JournalPrinter(columns, context.WantsJson);
+        var printer = new JournalPrinter<TRow>(columns, context.WantsJson);
         using var nodes = await FailoverClient.Open(context.Cluster, RetriesFor, cancelled);
         try
         {
             for (var isLast = false; !isLast && !(follows && OutputReader.IsGone);)
             {
-                var page = await Read(nodes, $"{path}&{start}&limit={Math.Min(left, PageRows)}&wait={follows}", cancelled);
-                var rows = page.Items("items").ToList();
-                if (end is null && page.GetProperty("end").Deserialize<long?>() is { } highest && highest < (after ?? 1))
+                var page = await Read<TRow>(nodes, $"{path}&{start}&limit={Math.Min(left, PageRows)}&wait={follows}", cancelled);
+                var rows = page.Items;
+                if (end is null && page.End is { } highest && highest < (after ?? 1))
                     HttpVerb.Remark($"These events end at {highest} so far. Check the name, --bucket and --after.");
                 left -= rows.Count;
-                end ??= page.GetProperty("end").Deserialize<long?>();
-                var isAtEnd = page.Text("next").Length == 0 || page.GetProperty("position").Deserialize<long?>() >= end;
+                end ??= page.End;
+                var isAtEnd = page.Next is null || page.Position >= end;
                 isLast = left <= 0 || (isAtEnd && !follows);
                 printer.Write(rows, isLast);
                 if (!follows) OutputReader.Require();
-                start = $"after={page.Text(follows ? "position" : "next")}";
+                start = follows ? $"after={page.Position}" : $"after={page.Next}";
             }
         }
         catch (OperationCanceledException) when (follows && cancelled.IsCancellationRequested)
@@ -169,8 +166,8 @@ internal sealed class JournalCommands
             while (true)
             {
                 var answer = await nodes.Insist(Send, cancelled);
-                found |= answer.Is("found");
-                if (answer.Is("complete")) return (found, answer.Is("logs_trimmed"));
+                found |= answer.Found;
+                if (answer.Complete) return (found, answer.LogsTrimmed);
             }
         }
         catch (Exception problem) when (problem is OperationCanceledException || (problem is CliException && sent > 1))
@@ -179,10 +176,10 @@ internal sealed class JournalCommands
                 ExitCode.Unknown, $"the purge may be unfinished, so run it again. Its last request: {problem.Message}");
         }
 
-        Task<JsonElement> Send(NodeHttpClient node)
+        Task<PurgeResponse> Send(NodeHttpClient node)
         {
             sent++;
-            return node.Send(HttpMethod.Post, path, cancelled);
+            return node.Send<PurgeResponse>(HttpMethod.Post, path, cancelled);
         }
     }
 }

@@ -1,8 +1,8 @@
 using System.CommandLine;
-using System.Text.Json;
 using KvStore.Cli.Commands;
 using KvStore.Cli.Nodes;
 using KvStore.Cli.Output;
+using KvStore.Http.Contracts.Keys;
 
 namespace KvStore.Cli.Keys;
 
@@ -18,8 +18,8 @@ internal static class WhereCommands
         var name = new KeyNameArguments();
         return HttpVerb.Create(
             "locate", "Show the primaries and fallbacks of a key.",
-            context =>
-                HttpVerb.Show(context, $"/v1/locate?{name.Query(context.Parsed)}", answer => WriteLocation(context, answer)),
+            context => HttpVerb.Show<LocateResponse>(
+                context, $"/v1/locate?{name.Query(context.Parsed)}", answer => WriteLocation(context, answer)),
             name.All);
     }
 
@@ -34,67 +34,66 @@ internal static class WhereCommands
     private static async Task<int> Explain(VerbContext context, string path)
     {
         using var endpoint = (await context.Cluster.AnyNode(context.Cancelled)).Endpoint;
-        var answer = await endpoint.Get(path, context.Cancelled);
-        if (context.WantsJson) Json.Write(answer);
+        var answer = await endpoint.Get<ExplainResponse>(path, context.Cancelled);
+        if (context.WantsJson) Json.Write(Json.AsReceived(answer));
         else WriteCopies(context, answer);
-        var missing = answer.Items("copies").Where(IsMissing)
-            .Select(copy => context.Cluster.NameOf(copy.Text("node_id"))).ToList();
+        var missing = answer.Copies.Where(IsMissing).Select(copy => context.Cluster.NameOf(copy.NodeId)).ToList();
         if (missing.Count == 0) return ExitCode.Done;
         HttpVerb.Remark($"the state on node {string.Join(", ", missing)} is not known. {Installation.Kv} status shows more.");
         return ExitCode.Failed;
     }
 
-    private static bool IsMissing(JsonElement copy)
+    private static bool IsMissing(ExplainResponse.Copy copy)
     {
-        var answer = copy.Text("answer");
+        var answer = copy.Answer;
         return answer is "out of reach" or "no answer in time" || answer.StartsWith("refused", StringComparison.Ordinal);
     }
 
-    private static void WriteLocation(VerbContext context, JsonElement answer)
+    private static void WriteLocation(VerbContext context, LocateResponse answer)
     {
         HttpVerb.Remark(
-            $"bucket {answer.Text("bucket")}, partition {answer.Text("partition")}, ring {answer.Text("epoch")}, "
-            + $"N={answer.Text("n")}"
-            + (answer.Is("moving") ? ", moving: a write needs its quorum of the old and of the new primaries" : "")
-            + (answer.Is("degraded") ? ", fewer nodes than copies" : ""));
+            $"bucket {answer.Bucket}, partition {answer.Partition}, ring {answer.Epoch}, "
+            + $"N={answer.N}"
+            + (answer.Moving ? ", moving: a write needs its quorum of the old and of the new primaries" : "")
+            + (answer.Degraded ? ", fewer nodes than copies" : ""));
         var table = new TextTable("position", "node", "role", "reachable", "id", "address", "rack");
-        foreach (var node in answer.Items("nodes"))
-            table.Add(
-                node.Text("position"), context.Cluster.NameOf(node.Text("node_id")), node.Text("role"), node.Text("reachable"),
-                node.Text("node_id"), node.Text("address"), node.Text("rack"));
+        foreach (var node in answer.Nodes)
+            table.AddValues(
+                node.Position, context.Cluster.NameOf(node.NodeId), node.Role, node.Reachable,
+                node.NodeId, node.Address, node.Rack);
         table.Write(Console.Out);
     }
 
-    private static void WriteCopies(VerbContext context, JsonElement answer)
+    private static void WriteCopies(VerbContext context, ExplainResponse answer)
     {
         HttpVerb.Remark(
-            $"bucket {answer.Text("bucket")} ({answer.Text("policy")}), partition {answer.Text("partition")}, "
-            + $"ring {answer.Text("epoch")}, N={answer.Text("n")} R={answer.Text("r")} W={answer.Text("w")}; the "
+            $"bucket {answer.Bucket} ({answer.Policy}), partition {answer.Partition}, "
+            + $"ring {answer.Epoch}, N={answer.N} R={answer.R} W={answer.W}; the "
             + "primaries that replied "
-            + (answer.Is("equal") ? "agree"
-                : answer.Text("policy") == "strong" ? "differ: some have not applied the latest changes yet"
+            + (answer.Equal ? "agree"
+                : answer.Policy == "strong" ? "differ: some have not applied the latest changes yet"
                 : "differ: a read repairs them, and so does kv repair"));
         var table = new TextTable("node", "role", "answer", "version", "bytes", "value", "hash", "written", "expires");
-        foreach (var copy in answer.Items("copies"))
+        foreach (var copy in answer.Copies)
         {
-            var node = context.Cluster.NameOf(copy.Text("node_id"));
-            var role = copy.Text("role");
-            var copyState = copy.Text("answer");
-            var versions = copy.Items("versions").ToList();
+            var node = context.Cluster.NameOf(copy.NodeId);
+            var role = copy.Role;
+            var copyState = copy.Answer;
+            var versions = copy.Versions;
             if (versions.Count == 0) table.Add(node, role, copyState, "", "", "", "", "", "");
             foreach (var version in versions)
-                table.Add(
-                    node, role, copyState, version.Text("dot"), version.Text("bytes"), ValueOf(version),
-                    version.Is("deleted") || version.Text("type") == "total" ? "" : version.Text("hash"), version.Text("written"),
-                    version.Text("expires"));
+                table.AddValues(
+                    node, role, copyState, version.Dot, version.Bytes, ValueOf(version),
+                    version.Deleted || version.Type == "total" ? "" : version.Hash, version.Written,
+                    version.Expires);
         }
         table.Write(Console.Out);
     }
 
-    private static string ValueOf(JsonElement version) => version.Is("deleted") ? "deleted" : version.Text("type") switch
+    private static string ValueOf(KeyVersion version) => version.Deleted ? "deleted" : version.Type switch
     {
-        "" => version.Text("value"),
-        "total" => $"{version.Text("value")} (total {version.Text("added")})".TrimStart(),
-        var type => $"({type} of {version.Text("cells")})",
+        null => version.Value ?? "",
+        "total" => $"{version.Value} (total {version.Added})".TrimStart(),
+        var type => $"({type} of {version.Cells})",
     };
 }

@@ -1,6 +1,6 @@
 using System.Security.Cryptography;
-using System.Text.Json;
 using System.Text.Json.Serialization;
+using KvStore.Http.Contracts.Membership;
 
 namespace KvStore.Cli.LocalCluster;
 
@@ -98,11 +98,10 @@ internal sealed record ClusterLayout(IReadOnlyList<LocalNode> Nodes, bool IsFoun
     /// Returns the layout with each node marked as admitted or retired according to the ring. A leaving node stays active until
     /// it has handed off all its data.
     /// </summary>
-    public ClusterLayout Following(JsonElement ring)
+    public ClusterLayout Following(RingResponse ring)
     {
-        var status = ring.GetProperty("members").EnumerateArray().ToDictionary(
-            member => member.GetProperty("node_id").GetString()!, member => member.GetProperty("status").GetString()!);
-        var removed = ring.GetProperty("removed").EnumerateArray().Select(id => id.GetString()!).ToHashSet();
+        var status = ring.Members.ToDictionary(member => member.NodeId, member => member.Status);
+        var removed = ring.Removed.ToHashSet();
         return this with
         {
             Nodes =

@@ -1,5 +1,6 @@
 using System.Diagnostics;
-using System.Text.Json;
+using KvStore.Http.Contracts;
+using KvStore.Http.Contracts.Membership;
 using KvStore.Transport.Processes;
 
 namespace KvStore.Cli.LocalCluster;
@@ -18,7 +19,7 @@ internal sealed record RecoveryProgram(string Place, string[] Settings)
     public RecoveryProgram Accepting(bool risk) => risk ? this with { Settings = [.. Settings, "--accept-risk"] } : this;
 
     /// <exception cref="CliException">The data could not be opened; the message says why, and nothing was changed.</exception>
-    public async Task<JsonElement> Run(IEnumerable<string> lost, bool confirmed, CancellationToken cancelled)
+    public async Task<RecoveryReport> Run(IEnumerable<string> lost, bool confirmed, CancellationToken cancelled)
     {
         string[] confirmation = confirmed ? ["--confirmed"] : [];
         string[] arguments =
@@ -35,7 +36,7 @@ internal sealed record RecoveryProgram(string Place, string[] Settings)
         await process.WaitForExitAsync(cancelled);
         var lastJson = (await output).Split('\n').LastOrDefault(line => line.StartsWith('{'));
         return lastJson is not null
-            ? JsonSerializer.Deserialize<JsonElement>(lastJson)
+            ? ApiJson.Read<RecoveryReport>(lastJson)
             : throw new CliException(ExitCode.Failed, $"{Place}: {(await errors).Trim()}");
     }
 }

@@ -8,6 +8,7 @@ using KvStore.Cli.Nodes;
 using KvStore.Cli.Output;
 using KvStore.Cli.Upgrades;
 using KvStore.Core.Buckets;
+using KvStore.Http.Contracts.Status;
 using KvStore.Transport.Delays;
 
 namespace KvStore.Cli.LocalCluster;
@@ -258,11 +259,11 @@ internal static class UpCommand
         {
             for (var waited = Stopwatch.StartNew(); waited.Elapsed < ConnectedWithin; await Task.Delay(50, cancelled))
             {
-                var answers = await nodes.AskAll(HttpMethod.Get, "/v1/status", cancelled);
+                var answers = await nodes.AskAll<NodeStatus>(HttpMethod.Get, "/v1/status", cancelled);
                 var running = cluster.Active.Where(node => node.IsAdmitted && NodeProcess.IsRunning(node))
                     .Select(node => node.Id).ToHashSet();
-                var members = answers.SelectMany(answer => answer.Answer?.Items("members") ?? []);
-                if (members.All(member => member.Is("reachable") || !running.Contains(member.Text("node_id")))) return true;
+                var members = answers.SelectMany(answer => answer.Answer?.Members ?? []);
+                if (members.All(member => member.Reachable || !running.Contains(member.NodeId))) return true;
             }
             return false;
         }

@@ -1,8 +1,8 @@
 using System.CommandLine;
-using System.Text.Json;
 using KvStore.Cli.Commands;
 using KvStore.Cli.Nodes;
 using KvStore.Cli.Output;
+using KvStore.Http.Contracts.Maintenance;
 
 namespace KvStore.Cli.Maintenance;
 
@@ -30,14 +30,14 @@ internal static class CompactCommand
 
     private static async Task<List<NodeCompaction>> Run(VerbContext context)
     {
-        var started = await context.Cluster.AskAll(HttpMethod.Post, Path, context.Cancelled);
+        var started = await context.Cluster.AskAll<CompactionResponse>(HttpMethod.Post, Path, context.Cancelled);
         var nodes = started.Select(start => new NodeCompaction(start.Node, start.Answer, start.Answer)).ToList();
         using var progress = new ProgressLine();
         while (nodes.FindAll(node => node.IsRunning) is { Count: > 0 } running)
         {
             if (progress.IsDue) progress.Show(ProgressOf(running));
             await Task.Delay(PollEvery, context.Cancelled);
-            var answers = await context.Cluster.AskAll(HttpMethod.Get, Path, context.Cancelled);
+            var answers = await context.Cluster.AskAll<CompactionResponse>(HttpMethod.Get, Path, context.Cancelled);
             // A node that misses one poll is not asked again: after a restart, it would seem to have finished.
             nodes = nodes.ConvertAll(node => node.IsRunning
                 ? node with { Last = answers.FirstOrDefault(answer => answer.Node.Id == node.Target.Id).Answer }
@@ -47,9 +47,9 @@ internal static class CompactCommand
     }
 
     private static string ProgressOf(List<NodeCompaction> running) =>
-        $"{ByteSize.Text(running.Sum(node => BytesOf(node.Last, "remaining_bytes") ?? 0))} left to compact on "
+        $"{ByteSize.Text(running.Sum(node => node.Last!.RemainingBytes))} left to compact on "
         + ProgressLine.Count(running.Count, "node")
-        + (running.Exists(node => node.Last!.Value.Is("disk_full")) ? ". A disk is full: free space if this stalls" : "");
+        + (running.Exists(node => node.Last!.DiskFull) ? ". A disk is full: free space if this stalls" : "");
 
     private static int Report(VerbContext context, List<NodeCompaction> nodes)
     {
@@ -76,19 +76,17 @@ internal static class CompactCommand
 
     private static string SizeOf(long? bytes) => bytes is { } known ? ByteSize.Text(known) : "";
 
-    private static long? BytesOf(JsonElement? answer, string name) => answer?.GetProperty(name).GetInt64();
-
     /// <summary>A node's first and latest report. A report is null if the node did not respond.</summary>
-    private sealed record NodeCompaction(NodeTarget Target, JsonElement? First, JsonElement? Last)
+    private sealed record NodeCompaction(NodeTarget Target, CompactionResponse? First, CompactionResponse? Last)
     {
-        public bool IsRunning => Last?.Is("running") == true;
+        public bool IsRunning => Last?.Running == true;
 
         public string State => Last is not { } last ? "no answer"
-            : !last.Is("abandoned") ? Done
-            : last.Number("damage") > 0 ? "damaged" : "no space";
+            : !last.Abandoned ? Done
+            : last.Damage > 0 ? "damaged" : "no space";
 
-        public long? Before => BytesOf(First, "table_bytes");
+        public long? Before => First?.TableBytes;
 
-        public long? After => BytesOf(Last, "table_bytes");
+        public long? After => Last?.TableBytes;
     }
 }

@@ -1,44 +1,66 @@
 using System.CommandLine;
-using System.Text.Json;
 using KvStore.Cli.Commands;
 using KvStore.Cli.Nodes;
 using KvStore.Cli.Output;
+using KvStore.Http.Contracts.Maintenance;
+using KvStore.Http.Contracts.Status;
 
 namespace KvStore.Cli.Maintenance;
 
 /// <summary>Commands for the nodes' background work and resource usage: hints, anti-entropy, repair and stats.</summary>
 internal static class HealingCommands
 {
+    private static OutputColumn<AntiEntropyResponse>[] AntiEntropyColumns =>
+    [
+        new("pairs", node => node.Pairs),
+        new("equal", node => node.Equal),
+        new("differing", node => node.Differing),
+        new("failing", node => node.Failing),
+        new("done", node => node.Done),
+        new("failed", node => node.Failed),
+        new("keys sent", node => node.KeysSent),
+        new("keys received", node => node.KeysReceived),
+        new("tombstones", node => node.Tombstones),
+        new("reaped", node => node.Reaped),
+        new("repair", node => node.Repair),
+    ];
+
+    private static OutputColumn<StatsResponse>[] StatsColumns =>
+    [
+        new("keys", node => node.Keys),
+        new("bytes", node => node.Bytes),
+        new("tables", node => node.Tables),
+        new("requests", node => node.Requests),
+        new("writes", node => node.Writes),
+        new("log syncs", node => node.LogSyncs),
+        new("remote messages", node => node.RemoteMessages),
+        new("remote items", node => node.RemoteItems),
+        new("redis connections", node => node.RedisConnections),
+        new("cache hits", node => node.CacheHits),
+        new("cache misses", node => node.CacheMisses),
+        new("damage", node => node.Damage),
+        new("cpu milliseconds", node => node.CpuMilliseconds),
+        new("memory bytes", node => node.MemoryBytes),
+        new("items", node => node.Items),
+        new("events", node => node.Events),
+    ];
+
     public static IEnumerable<Command> Create() =>
     [
         HttpVerb.CreateForEachNode("hints", "Show the hints that each node holds for unreachable nodes.", Hints),
         HttpVerb.CreateForEachNode("anti-entropy", "Show the progress of anti-entropy on each node.", context =>
-            HttpVerb.ShowAll(
-                context, HttpMethod.Get, "/v1/anti-entropy", "pairs", "equal", "differing", "failing", "done", "failed",
-                "keys_sent", "keys_received", "tombstones", "reaped", "repair")),
+            HttpVerb.ShowAll(context, "/v1/anti-entropy", AntiEntropyColumns)),
         RepairCommand.Create(),
-        HttpVerb.CreateForEachNode("stats", "Show summary statistics for each node.", context => HttpVerb.ShowAll(
-            context, HttpMethod.Get, "/v1/stats", "keys", "bytes", "tables", "requests", "writes", "log_syncs", "remote_messages",
-            "remote_items", "redis_connections", "cache_hits", "cache_misses", "damage", "cpu_milliseconds", "memory_bytes",
-            "items", "events")),
+        HttpVerb.CreateForEachNode("stats", "Show summary statistics for each node.", context =>
+            HttpVerb.ShowAll(context, "/v1/stats", StatsColumns)),
     ];
 
-    private static async Task<int> Hints(VerbContext context)
-    {
-        if (context.WantsJson) return await HttpVerb.ShowAll(context, HttpMethod.Get, "/v1/hints");
-        var answers = await context.Cluster.AskAll(HttpMethod.Get, "/v1/hints", context.Cancelled);
-        var table = new TextTable("node", "state", "hints", "bytes", "delivered", "given up", "for");
-        foreach (var (node, answer) in answers)
-            if (answer is { } reply)
-                table.Add(
-                    node.Name, "up", reply.Text("hints"), reply.Text("bytes"), reply.Text("delivered"), reply.Text("given_up"),
-                    Owners(context, reply));
-            else table.Add(node.Name, "no answer", "", "", "", "", "");
-        table.Write(Console.Out);
-        return HttpVerb.ExitCodeOf(context, answers);
-    }
-
-    private static string Owners(VerbContext context, JsonElement hints) => string.Join(
-        ' ',
-        hints.Items("owners").Select(primary => $"{context.Cluster.NameOf(primary.Text("node_id"))}:{primary.Text("hints")}"));
+    private static Task<int> Hints(VerbContext context) => HttpVerb.ShowAll<HintsResponse>(context, "/v1/hints",
+    [
+        new("hints", node => node.Hints),
+        new("bytes", node => node.Bytes),
+        new("delivered", node => node.Delivered),
+        new("given up", node => node.GivenUp),
+        new("for", node => node.Owners.Select(primary => $"{context.Cluster.NameOf(primary.NodeId)}:{primary.Hints}")),
+    ]);
 }

@@ -1,9 +1,11 @@
 using System.CommandLine;
 using System.Diagnostics;
-using System.Text.Json;
 using KvStore.Cli.Commands;
 using KvStore.Cli.Nodes;
 using KvStore.Cli.Output;
+using KvStore.Http.Contracts.Maintenance;
+using KvStore.Http.Contracts.Membership;
+using NodeRepair = (KvStore.Cli.Nodes.NodeTarget Node, KvStore.Http.Contracts.Maintenance.AntiEntropyResponse? Answer);
 
 namespace KvStore.Cli.Maintenance;
 
@@ -17,7 +19,15 @@ internal static class RepairCommand
     /// <summary>A node retries a failed exchange without end, as with a peer whose disk is full.</summary>
     private static readonly TimeSpan RetriesFor = TimeSpan.FromMinutes(2);
 
-    private static readonly string[] Fields = ["pairs", "scrubbed_bytes", "healed", "damaged", "sound_logs", "unverified_logs"];
+    private static OutputColumn<AntiEntropyResponse>[] Columns =>
+    [
+        new("pairs", node => node.Pairs),
+        new("scrubbed bytes", node => node.ScrubbedBytes),
+        new("healed", node => node.Healed),
+        new("damaged", node => node.Damaged),
+        new("sound logs", node => node.SoundLogs),
+        new("unverified logs", node => node.UnverifiedLogs),
+    ];
 
     public static Command Create()
     {
@@ -42,7 +52,7 @@ internal static class RepairCommand
         }, acceptRisk, wait);
     }
 
-    private static async Task<List<(NodeTarget Node, JsonElement? Answer)>> Run(VerbContext context, bool acceptsRisk)
+    private static async Task<List<NodeRepair>> Run(VerbContext context, bool acceptsRisk)
     {
         var nodes = await Start(context, acceptsRisk);
         using var progress = new ProgressLine();
@@ -54,7 +64,7 @@ internal static class RepairCommand
         var onlyRetries = new Stopwatch();
         while (RepliesIn(nodes).FindAll(IsComparing) is { Count: > 0 } comparing)
         {
-            if (comparing.TrueForAll(node => UncomparedOf(node) == node.Number("failing"))) onlyRetries.Start();
+            if (comparing.TrueForAll(node => UncomparedOf(node) == node.Failing)) onlyRetries.Start();
             else onlyRetries.Reset();
             if (onlyRetries.Elapsed > RetriesFor || await IsBlocked(context, nodes)) break;
             if (progress.IsDue) progress.Show($"{ProgressLine.Count(comparing.Sum(UncomparedOf), "pair")} of copies to compare");
@@ -63,11 +73,13 @@ internal static class RepairCommand
         return nodes;
     }
 
-    private static async Task<List<(NodeTarget Node, JsonElement? Answer)>> Start(VerbContext context, bool acceptsRisk)
+    private static async Task<List<NodeRepair>> Start(VerbContext context, bool acceptsRisk)
     {
         var cluster = context.Cluster;
         var first = (await cluster.Covered(context.Cancelled))[0];
-        return [.. await cluster.AskAll(HttpMethod.Post, PathOf, context.Cancelled)];
+        var started = await cluster.AskAll<RepairResponse>(HttpMethod.Post, PathOf, context.Cancelled);
+        var progress = started.Any(node => node.Answer is not null) ? await AskLater(context) : [];
+        return [.. started.Select(node => (node.Node, node.Answer is null ? null : AnswerOf(node.Node, progress)))];
 
         // An operator who names a node has not agreed to a loss on the others.
         string PathOf(NodeTarget node) => acceptsRisk && (cluster.Layout is not null || node == first)
@@ -76,48 +88,55 @@ internal static class RepairCommand
     }
 
     /// <summary>A node that misses one poll is not asked again: after a restart, it would seem to have finished.</summary>
-    private static async Task<List<(NodeTarget Node, JsonElement? Answer)>> Poll(
-        VerbContext context, List<(NodeTarget Node, JsonElement? Answer)> nodes, Predicate<JsonElement> isBusy)
+    private static async Task<List<NodeRepair>> Poll(
+        VerbContext context, List<NodeRepair> nodes, Predicate<AntiEntropyResponse> isBusy)
+    {
+        var answers = await AskLater(context);
+        return nodes.ConvertAll(node =>
+            node.Answer is { } last && isBusy(last) ? node with { Answer = AnswerOf(node.Node, answers) } : node);
+    }
+
+    private static async Task<IReadOnlyList<NodeRepair>> AskLater(VerbContext context)
     {
         await Task.Delay(PollEvery, context.Cancelled);
-        var answers = await context.Cluster.AskAll(HttpMethod.Get, StatusPath, context.Cancelled);
-        return nodes.ConvertAll(node => node.Answer is { } last && isBusy(last)
-            ? node with { Answer = answers.FirstOrDefault(answer => answer.Node.Id == node.Node.Id).Answer }
-            : node);
+        return await context.Cluster.AskAll<AntiEntropyResponse>(HttpMethod.Get, StatusPath, context.Cancelled);
     }
+
+    private static AntiEntropyResponse? AnswerOf(NodeTarget node, IReadOnlyList<NodeRepair> answers) =>
+        answers.FirstOrDefault(answer => answer.Node.Id == node.Id).Answer;
 
     /// <summary>The exchanges with a member wait as long as it is unreachable or damaged.</summary>
-    private static async Task<bool> IsBlocked(VerbContext context, List<(NodeTarget Node, JsonElement? Answer)> nodes)
+    private static async Task<bool> IsBlocked(VerbContext context, List<NodeRepair> nodes)
     {
         if (RepliesIn(nodes).Exists(IsDamaged)) return true;
-        var rings = await context.Cluster.AskAll(HttpMethod.Get, "/v1/ring", context.Cancelled);
-        return RepliesIn(rings).SelectMany(ring => ring.Items("members"))
-            .Any(member => !member.Is("reachable") && member.Text("status") != "removing");
+        var rings = await context.Cluster.AskAll<RingResponse>(HttpMethod.Get, "/v1/ring", context.Cancelled);
+        return rings.SelectMany(ring => ring.Answer?.Members ?? [])
+            .Any(member => !member.Reachable && member.Status != "removing");
     }
 
-    private static List<JsonElement> RepliesIn(IEnumerable<(NodeTarget Node, JsonElement? Answer)> nodes) =>
-        [.. nodes.Select(node => node.Answer).OfType<JsonElement>()];
+    private static List<AntiEntropyResponse> RepliesIn(IEnumerable<NodeRepair> nodes) =>
+        [.. nodes.Select(node => node.Answer).OfType<AntiEntropyResponse>()];
 
-    private static int UncomparedOf(JsonElement node) => node.Number("pairs") - node.Number("equal") - node.Number("differing");
+    private static int UncomparedOf(AntiEntropyResponse node) => node.Pairs - node.Equal - node.Differing;
 
-    private static bool IsComparing(JsonElement node) => UncomparedOf(node) > 0;
+    private static bool IsComparing(AntiEntropyResponse node) => UncomparedOf(node) > 0;
 
-    private static bool IsDamaged(JsonElement node) => node.Number("damaged") + node.Number("damaged_partitions") > 0;
+    private static bool IsDamaged(AntiEntropyResponse node) => node.Damaged + node.DamagedPartitions > 0;
 
-    private static bool IsRunning(JsonElement node) => node.Text("repair") is "scrubbing" or "healing" or "verifying";
+    private static bool IsRunning(AntiEntropyResponse node) => node.Repair is "scrubbing" or "healing" or "verifying";
 
-    private static string ProgressOf(List<JsonElement> running)
+    private static string ProgressOf(List<AntiEntropyResponse> running)
     {
-        var bytes = running.Sum(node => node.TryGetProperty("remaining_bytes", out var left) ? left.GetInt64() : 0);
+        var bytes = running.Sum(node => node.RemainingBytes);
         return $"{ByteSize.Text(bytes)} to scrub, "
-            + $"{ProgressLine.Count(running.Sum(node => node.Number("damaged_partitions")), "partition")} to heal and "
-            + $"{ProgressLine.Count(running.Sum(node => node.Number("remaining_logs")), "log")} to verify on "
+            + $"{ProgressLine.Count(running.Sum(node => node.DamagedPartitions), "partition")} to heal and "
+            + $"{ProgressLine.Count(running.Sum(node => node.RemainingLogs), "log")} to verify on "
             + ProgressLine.Count(running.Count, "node");
     }
 
-    private static int Report(VerbContext context, List<(NodeTarget Node, JsonElement? Answer)> nodes)
+    private static int Report(VerbContext context, List<NodeRepair> nodes)
     {
-        var exitCode = HttpVerb.WriteAll(context, nodes, Fields);
+        var exitCode = HttpVerb.WriteAll(context, nodes, Columns);
         foreach (var (node, answer) in nodes)
         {
             if (answer is not { } last || ProblemOf(last) is not { } problem) continue;
@@ -127,13 +146,13 @@ internal static class RepairCommand
         return exitCode;
     }
 
-    private static string? ProblemOf(JsonElement node)
+    private static string? ProblemOf(AntiEntropyResponse node)
     {
-        var pairs = node.Number("pairs");
+        var pairs = node.Pairs;
         var again = $"Check {Installation.Kv} status, then run this command again.";
-        return node.TryGetProperty("obstacle", out var text) && text.GetString() is { } why ? $"has damaged data. {why}."
+        return node.Obstacle is { } why ? $"has damaged data. {why}."
             : IsDamaged(node) ? $"has not finished healing. {again}"
-            : node.Number("unverified_logs") > 0 ? $"has logs that differ from their copies, or could not be compared. {again}"
+            : node.UnverifiedLogs > 0 ? $"has logs that differ from their copies, or could not be compared. {again}"
             : IsComparing(node)
                 ? $"has compared only {pairs - UncomparedOf(node)} of {pairs} pairs of copies. {again}"
             : null;

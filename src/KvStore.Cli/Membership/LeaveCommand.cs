@@ -1,14 +1,19 @@
 using System.CommandLine;
-using System.Text.Json;
 using KvStore.Cli.Commands;
 using KvStore.Cli.Nodes;
 using KvStore.Cli.Output;
+using KvStore.Http.Contracts.Membership;
+using KvStore.Http.Contracts.Outcomes;
 
 namespace KvStore.Cli.Membership;
 
 /// <summary>kv leave: stages a node's departure. With --self, the contacted node leaves at once, if that is safe.</summary>
 internal static class LeaveCommand
 {
+    private const string Route = "/v1/ring/departure";
+
+    private static readonly TimeSpan PollTimeout = TimeSpan.FromSeconds(20);
+
     public static Command Create()
     {
         var node = MembershipCommands.NodeArgument();
@@ -36,33 +41,35 @@ internal static class LeaveCommand
         var (endpoint, status) = await context.Cluster.AnyNode(context.Cancelled);
         using (endpoint)
         {
-            var name = context.Cluster.NameOf(status.Text("node_id"));
-            var state = waits ? await While("blocked", context, endpoint) : default;
-            if (!waits || state.Text("state") == "member")
+            var name = context.Cluster.NameOf(status.NodeId);
+            var state = waits ? await While("blocked", context, endpoint) : null;
+            if (!waits || state?.State == "member")
             {
-                var answer = await endpoint.Send(HttpMethod.Post, "/v1/ring/departure", context.Cancelled);
+                var answer = await endpoint.Send<ChangeResponse>(HttpMethod.Post, Route, context.Cancelled);
                 if (!waits) return HttpVerb.Say(context, answer, _ => $"node {name} is leaving, and stops when it has left");
             }
-            if (state.Text("state") != "left") state = await While("leaving", context, endpoint);
-            return state.Text("state") == "left"
-                ? HttpVerb.Say(context, state, _ => $"node {name} has left the ring, and stops")
-                : throw new CliException(ExitCode.Failed, $"the change was reversed; node {name} stays a member. See kv ring.");
+            if (state?.State != "left") state = await While("leaving", context, endpoint);
+            if (state.State != "left")
+                throw new CliException(ExitCode.Failed, $"the change was reversed; node {name} stays a member. See kv ring.");
+            if (context.WantsJson) Json.Write(Json.AsReceived(state));
+            else Console.WriteLine($"node {name} has left the ring, and stops");
+            return ExitCode.Done;
         }
     }
 
     /// <summary>The node delays its replies during a change, so a request is waiting when it leaves and stops.</summary>
-    private static async Task<JsonElement> While(string state, VerbContext context, NodeHttpClient endpoint)
+    private static async Task<DepartureResponse> While(string state, VerbContext context, NodeHttpClient endpoint)
     {
         var shown = "";
         while (true)
         {
-            var reply = await endpoint.TryGet("/v1/ring/departure", TimeSpan.FromSeconds(20), context.Cancelled)
+            var reply = await endpoint.TryGet<DepartureResponse>(Route, PollTimeout, context.Cancelled)
                 ?? throw new CliException(
                     ExitCode.Unknown,
                     $"{endpoint.Place} has stopped answering, and may still be a member. Run kv ring against another node.");
-            if (reply.Text("state") != state) return reply;
+            if (reply.State != state) return reply;
             var words = $"{(state == "blocked" ? "waiting for another change" : state)}: "
-                + $"{reply.Text("remaining")} partitions to move. {reply.Text("advice")}";
+                + $"{reply.Remaining} partitions to move. {reply.Advice}";
             if (words != shown) HttpVerb.Remark(words.TrimEnd());
             shown = words;
         }

@@ -1,10 +1,12 @@
 using System.CommandLine;
 using System.Diagnostics;
-using System.Text.Json;
 using KvStore.Cli.Commands;
 using KvStore.Cli.LocalCluster;
 using KvStore.Cli.Nodes;
 using KvStore.Cli.Output;
+using KvStore.Http.Contracts.Membership;
+using KvStore.Http.Contracts.Outcomes;
+using KvStore.Http.Contracts.Status;
 
 namespace KvStore.Cli.Membership;
 
@@ -28,20 +30,20 @@ internal static class MembershipCommands
         var (endpoint, _) = await context.Cluster.StagingNode(context.Cancelled);
         using (endpoint)
         {
-            var id = context.Cluster.IdOf(node, await endpoint.Get("/v1/ring", context.Cancelled));
-            var answer = await endpoint.Send(HttpMethod.Post, $"/v1/ring/{verb}?id={id}", context.Cancelled);
+            var id = context.Cluster.IdOf(node, await endpoint.GetRing(context.Cancelled));
+            var answer = await endpoint.Send<ChangeResponse>(HttpMethod.Post, $"/v1/ring/{verb}?id={id}", context.Cancelled);
             if (acceptsRisk) return await RingSubcommands.CommitAtRisk(context, endpoint);
             return HttpVerb.Say(context, answer, _ => $"staged: {verb} {context.Cluster.NameOf(id)} ({id}); {NotYet}");
         }
     }
 
     /// <summary>Prints why a node's status says that nodes are not admitted or removed yet.</summary>
-    public static void RemarkWaits(VerbContext context, JsonElement status)
+    public static void RemarkWaits(VerbContext context, NodeStatus status)
     {
-        foreach (var wait in status.Items("waits"))
+        foreach (var wait in status.Waits)
             HttpVerb.Remark(
-                $"node {context.Cluster.NameOf(wait.Text("node_id"))} {wait.Text("why")}"
-                + (wait.Text("seconds") is { Length: > 0 } seconds ? $" Time left: {seconds} s." : ""));
+                $"node {context.Cluster.NameOf(wait.NodeId)} {wait.Why}"
+                + (wait.Seconds is { } seconds ? $" Time left: {seconds} s." : ""));
     }
 
     private static Command Mode()
@@ -55,8 +57,8 @@ internal static class MembershipCommands
                     context, HttpMethod.Post, $"/v1/ring/membership?mode={chosen}", _ => $"membership is {chosen} now");
             var (endpoint, status) = await context.Cluster.AnyNode(context.Cancelled);
             endpoint.Dispose();
-            var membership = status.Text("membership") is { Length: > 0 } reported ? reported : "manual";
-            if (context.WantsJson) Json.Write(new { schema = 1, membership, waits = status.Items("waits") });
+            var membership = status.Membership;
+            if (context.WantsJson) Json.Write(new { schema = 1, membership, waits = Json.AsInApi(status.Waits) });
             else
             {
                 Console.WriteLine(membership);
@@ -87,12 +89,12 @@ internal static class MembershipCommands
             var (endpoint, status) = await context.Cluster.StagingNode(context.Cancelled);
             using (endpoint)
             {
-                var ring = await endpoint.Get("/v1/ring", context.Cancelled);
+                var ring = await endpoint.GetRing(context.Cancelled);
                 var id = context.Cluster.IdOf(context.Parsed.GetValue(lost)!, ring);
                 var joiningNode = context.Parsed.GetValue(by) is { } named
                     ? context.Cluster.IdOf(named, ring)
                     : await JoiningNode(context, endpoint, status, ring, id);
-                var answer = await endpoint.Send(
+                var answer = await endpoint.Send<ChangeResponse>(
                     HttpMethod.Post, $"/v1/ring/replace?id={id}&by={joiningNode}", context.Cancelled);
                 return HttpVerb.Say(
                     context, answer, _ => $"staged: replace {context.Cluster.NameOf(id)} ({id}) by {joiningNode}; {NotYet}");
@@ -105,24 +107,20 @@ internal static class MembershipCommands
     /// possible.
     /// </summary>
     private static async Task<string> JoiningNode(
-        VerbContext context, NodeHttpClient endpoint, JsonElement status, JsonElement ring, string lost)
+        VerbContext context, NodeHttpClient endpoint, NodeStatus status, RingResponse ring, string lost)
     {
-        if (ring.Items("newcomers")
-            .FirstOrDefault(node => node.Text("replaces") == lost) is { ValueKind: JsonValueKind.Object } staged)
-            return staged.Text("node_id");
-        if (ring.Items("members").All(member => member.Text("node_id") != lost))
+        if (ring.Newcomers.FirstOrDefault(node => node.Replaces == lost) is { } staged) return staged.NodeId;
+        if (ring.Members.All(member => member.NodeId != lost))
             throw new CliException(
                 ExitCode.Failed,
                 $"{context.Cluster.NameOf(lost)} is not a member of the ring; nothing was changed and no node was started. "
                 + "kv ring lists the members.");
-        if (ring.Is("changing"))
+        if (ring.Changing)
             throw new CliException(
                 ExitCode.Failed,
                 "a ring change is in progress; nothing was changed and no node was started. If it waits for a lost node, "
                 + "run kv remove on that node, kv plan and kv commit --wait. Then add a node with kv join.");
-        if (ring.Items("staged").Select(change => change.ToString())
-            .FirstOrDefault(change => change.EndsWith($" {lost[..8]}", StringComparison.Ordinal))
-            is { } other)
+        if (ring.Staged.FirstOrDefault(change => change.EndsWith($" {lost[..8]}", StringComparison.Ordinal)) is { } other)
             throw new CliException(
                 ExitCode.Failed,
                 $"'{other}' is staged already; nothing was changed and no node was started. "
@@ -153,7 +151,7 @@ internal static class MembershipCommands
     }
 
     private static Task<LocalNode> StartJoiningNode(
-        VerbContext context, NodeHttpClient endpoint, JsonElement status, string? site)
+        VerbContext context, NodeHttpClient endpoint, NodeStatus status, string? site)
     {
         var directory = context.Cluster.Directory;
         var layout = context.Cluster.Layout is null ? null : directory.Load();
@@ -172,10 +170,10 @@ internal static class MembershipCommands
     /// </summary>
     public static async Task<LocalNode> StartJoiningNode(
         ClusterDirectory directory, ClusterLayout layout,
-        NodeHttpClient endpoint, JsonElement status, string? site, CancellationToken cancelled)
+        NodeHttpClient endpoint, NodeStatus status, string? site, CancellationToken cancelled)
     {
         using var claim = directory.ClaimNextNode();
-        var address = status.GetProperty("address").GetString()!;
+        var address = status.Address;
         layout = (directory.Load() ?? layout).WithJoiningNode(
             address[(address.IndexOf('@', StringComparison.Ordinal) + 1)..], out var joiningNode, site);
         LocalPorts.RequireFree([joiningNode], LocalPorts.StopTheOther);
@@ -204,8 +202,8 @@ internal static class MembershipCommands
         var wait = NodeProcess.WaitFor(directory, node);
         while (!wait.IsOver(waited.Elapsed, reason: ""))
         {
-            var ring = await endpoint.Get("/v1/ring", cancelled);
-            if (ring.Items("staged").Any(change => change.GetString()!.StartsWith(words, StringComparison.Ordinal))) return;
+            var ring = await endpoint.GetRing(cancelled);
+            if (ring.Staged.Any(change => change.StartsWith(words, StringComparison.Ordinal))) return;
             if (!NodeProcess.IsRunning(node))
                 throw new CliException(ExitCode.Failed,
                     $"node {node.Index} stopped before it could ask to join; nothing was changed. Its log:\n"

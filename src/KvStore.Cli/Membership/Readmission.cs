@@ -16,7 +16,7 @@ internal static class Readmission
     {
         // Opening all directories first finds one that is in use before any is changed.
         var ids = new List<string>();
-        foreach (var node in nodes) ids.Add((await node.Run([], confirmed: false, cancelled)).Text("node_id"));
+        foreach (var node in nodes) ids.Add((await node.Run([], confirmed: false, cancelled)).NodeId);
         await Console.Error.WriteAsync($"""
             These nodes will be accepted even if their data directories are older copies: {string.Join(", ", ids)}
               Acknowledged writes from after the copies may be lost, also in strong buckets, tables and journals.
@@ -32,7 +32,7 @@ internal static class Readmission
         foreach (var node in nodes)
         {
             var done = await node.Accepting(risk: true).Run([], confirmed: true, cancelled);
-            Console.WriteLine($"node {done.Text("node_id")} is readmitted");
+            Console.WriteLine($"node {done.NodeId} is readmitted");
         }
         HttpVerb.Remark("When every restored node is readmitted, start all nodes together");
         return ExitCode.Done;

@@ -1,7 +1,6 @@
 using System.CommandLine;
-using System.Text.Json;
 using KvStore.Cli.LocalCluster;
-using KvStore.Cli.Output;
+using KvStore.Http.Contracts.Membership;
 
 namespace KvStore.Cli.Membership;
 
@@ -76,7 +75,7 @@ internal static class RecoverCommand
     private static async Task<string> Newest(
         ClusterDirectory directory, ClusterLayout layout, string[] named, CancellationToken cancelled)
     {
-        var found = new List<(string File, JsonElement Ring)>();
+        var found = new List<(string File, RecoveryReport Ring)>();
         foreach (var node in layout.Active.Where(node => !named.Any(name => IsNamed(node, name))))
         {
             var file = directory.ConfigFile(node);
@@ -92,8 +91,7 @@ internal static class RecoverCommand
         if (found.Count == 0)
             throw new CliException(
                 ExitCode.Usage, "--lost names every node; nothing was changed. At least one node must be left.");
-        return found.MaxBy(survivor =>
-            (survivor.Ring.GetProperty("generation").GetUInt32(), survivor.Ring.GetProperty("number").GetUInt64())).File;
+        return found.MaxBy(survivor => (survivor.Ring.Generation, survivor.Ring.Number)).File;
     }
 
     private static async Task<int> Recover(
@@ -103,12 +101,12 @@ internal static class RecoverCommand
         if (named.Length == 0)
             throw new CliException(
                 ExitCode.Usage,
-                $"--lost is required; nothing was changed. Node {ring.Text("node_id")} has ring {ring.Text("epoch")}, with:"
-                + string.Concat(ring.Items("members").Select(one => $"\n  {one.Text("node_id")} {one.Text("address")}")));
+                $"--lost is required; nothing was changed. Node {ring.NodeId} has ring {ring.Epoch}, with:"
+                + string.Concat(ring.Members.Select(one => $"\n  {one.NodeId} {one.Address}")));
         var lost = named.Select(name => IdOf(name, ring, layout)).Distinct().ToList();
         var shown = await program.Run(lost, confirmed: false, cancelled);
-        if (shown.Text("refusal") is { Length: > 0 } why) throw new CliException(ExitCode.Failed, $"{why} Nothing was changed.");
-        lost = [.. lost.Union(shown.Items("lost").Select(id => id.GetString()!))];
+        if (shown.Refusal is { Length: > 0 } why) throw new CliException(ExitCode.Failed, $"{why} Nothing was changed.");
+        lost = [.. lost.Union(shown.Lost)];
         Explain(shown, lost);
         var sentence = $"lost {string.Join(' ', lost.Select(id => id[..8]))}";
         await Console.Error.WriteAsync($"To continue without them, type: {sentence}\n> ", CancellationToken.None);
@@ -116,29 +114,29 @@ internal static class RecoverCommand
             throw new CliException(ExitCode.Failed, "the confirmation was not typed; nothing was changed.");
 
         var done = await program.Run(lost, confirmed: true, cancelled);
-        if (!done.Is("written"))
-            throw new CliException(ExitCode.Unknown, $"the new ring may or may not have been written: {done.Text("refusal")}");
+        if (!done.Written)
+            throw new CliException(ExitCode.Unknown, $"the new ring may or may not have been written: {done.Refusal}");
         if (layout is not null)
             directory!.Save(layout with
             {
                 Nodes = [.. layout.Nodes.Select(node => lost.Contains(node.Id) ? node with { IsRetired = true } : node)],
             });
         Console.WriteLine(
-            $"the ring is {done.Text("next_epoch")} from the next start of {done.Text("node_id")} on. "
+            $"the ring is {done.NextEpoch} from the next start of {done.NodeId} on. "
             + $"Start the nodes that are left now{(layout is null ? "" : " (kv up)")}");
         return ExitCode.Done;
     }
 
-    private static void Explain(JsonElement ring, List<string> lost)
+    private static void Explain(RecoveryReport ring, List<string> lost)
     {
         Console.Error.WriteLine($"""
-            Ring {ring.Text("epoch")} of cluster {ring.Text("cluster")}, as {ring.Text("node_id")} knows it, becomes {ring.Text("next_epoch")}:
-              {lost.Count} of {ring.Items("members").Count()} members are removed permanently: {string.Join(", ", lost)}
-              {ring.Text("gone")} of {ring.Text("partitions")} partitions have no copy left. Their data is lost
-              {ring.Text("doubtful")} more may have lost acknowledged writes
+            Ring {ring.Epoch} of cluster {ring.Cluster}, as {ring.NodeId} knows it, becomes {ring.NextEpoch}:
+              {lost.Count} of {ring.Members.Count} members are removed permanently: {string.Join(", ", lost)}
+              {ring.Gone} of {ring.Partitions} partitions have no copy left. Their data is lost
+              {ring.Doubtful} more may have lost acknowledged writes
             """);
-        foreach (var consequence in ring.Items("consequences")) Console.Error.WriteLine($"  {consequence}");
-        if (ring.Is("raises_level"))
+        foreach (var consequence in ring.Consequences) Console.Error.WriteLine($"  {consequence}");
+        if (ring.RaisesLevel)
             Console.Error.WriteLine("  The cluster version rises: all nodes must run this release, and none may be held.");
         Console.Error.WriteLine(
             "Do this on one node only, the one with the newest ring. The others learn of it. Never start the lost nodes again.");
@@ -147,10 +145,10 @@ internal static class RecoverCommand
     private static bool IsNamed(LocalNode node, string name) =>
         name == $"{node.Index}" || (name.Length >= 4 && node.Id.StartsWith(name, StringComparison.OrdinalIgnoreCase));
 
-    private static string IdOf(string name, JsonElement ring, ClusterLayout? layout)
+    private static string IdOf(string name, RecoveryReport ring, ClusterLayout? layout)
     {
         if (layout?.Nodes.FirstOrDefault(node => IsNamed(node, name)) is { } local) return local.Id;
-        var meant = ring.Items("members").Select(member => member.Text("node_id"))
+        var meant = ring.Members.Select(member => member.NodeId)
             .Where(id => name.Length >= 4 && id.StartsWith(name, StringComparison.OrdinalIgnoreCase)).ToList();
         return meant.Count == 1
             ? meant[0]

@@ -1,8 +1,9 @@
 using System.CommandLine;
-using System.Text.Json;
 using KvStore.Cli.Commands;
 using KvStore.Cli.Nodes;
 using KvStore.Cli.Output;
+using KvStore.Http.Contracts.Membership;
+using KvStore.Http.Contracts.Outcomes;
 
 namespace KvStore.Cli.Membership;
 
@@ -22,7 +23,7 @@ internal static class SitesCommand
             "sites", "Show what losing each site would do, or set the sites and their order.",
             context => (context.Parsed.GetValue(names) ?? [], context.Parsed.GetValue(off)) switch
             {
-                ([], false) => HttpVerb.Show(context, Route, Write),
+                ([], false) => HttpVerb.Show<SitesResponse>(context, Route, Write),
                 ([], true) => Change(
                     context, HttpMethod.Delete, Route, "sites are off: an acknowledged write may now be in one site only"),
                 (var sites, false) => Set(context, sites),
@@ -32,13 +33,14 @@ internal static class SitesCommand
     }
 
     /// <summary>Returns the lines on sites for a status or a plan. There are none for a cluster without sites.</summary>
-    public static IEnumerable<string> Describe(JsonElement reply, string prefix = "") => reply.Items("sites")
-        .Select(site => $"{prefix}if site {site.Text("name")} ({(site.Is("preferred") ? "preferred, " : "")}"
-            + $"{ProgressLine.Count(site.Number("members"), "node")}) is lost: {site.GetProperty("if_lost").Text("summary")}")
-        .Concat(WarningsIn(reply));
+    public static IEnumerable<string> Describe(IReadOnlyList<SiteSummary>? sites, string prefix = "") => (sites ?? [])
+        .Select(site => $"{prefix}if site {site.Name} ({(site.Preferred ? "preferred, " : "")}"
+            + $"{ProgressLine.Count(site.Members, "node")}) is lost: {site.IfLost.Summary}");
 
-    private static IEnumerable<string> WarningsIn(JsonElement reply) =>
-        reply.Items("site_warnings").Select(warning => $"warning: {warning}");
+    public static void RemarkWarnings(IReadOnlyList<string>? warnings)
+    {
+        foreach (var warning in warnings ?? []) HttpVerb.Remark($"warning: {warning}");
+    }
 
     private static Task<int> Set(VerbContext context, string[] sites)
     {
@@ -55,21 +57,19 @@ internal static class SitesCommand
         var (endpoint, _) = await context.Cluster.AnyNode(context.Cancelled);
         using (endpoint)
         {
-            var answer = await endpoint.Send(method, path, context.Cancelled);
+            var answer = await endpoint.Send<ChangeResponse>(method, path, context.Cancelled);
             var exitCode = HttpVerb.Say(context, answer, _ => result);
-            foreach (var warning in WarningsIn(await endpoint.Get(Route, context.Cancelled))) HttpVerb.Remark(warning);
+            RemarkWarnings((await endpoint.Get<SitesResponse>(Route, context.Cancelled)).SiteWarnings);
             return exitCode;
         }
     }
 
-    private static void Write(JsonElement reply)
+    private static void Write(SitesResponse reply)
     {
         var table = new TextTable("site", "preferred", "nodes", "if it is lost");
-        foreach (var site in reply.Items("sites"))
-            table.Add(
-                site.Text("name"), site.Text("preferred"), site.Text("members"), site.GetProperty("if_lost").Text("summary"));
-        if (reply.Items("sites").Any()) table.Write(Console.Out);
+        foreach (var site in reply.Sites) table.AddValues(site.Name, site.Preferred, site.Members, site.IfLost.Summary);
+        if (reply.Sites.Count > 0) table.Write(Console.Out);
         else HttpVerb.Remark("this cluster has no sites. kv sites A B C treats the racks A, B and C as sites");
-        foreach (var warning in WarningsIn(reply)) HttpVerb.Remark(warning);
+        RemarkWarnings(reply.SiteWarnings);
     }
 }

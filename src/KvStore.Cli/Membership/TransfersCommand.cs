@@ -1,8 +1,8 @@
 using System.CommandLine;
-using System.Text.Json;
 using KvStore.Cli.Commands;
 using KvStore.Cli.Nodes;
 using KvStore.Cli.Output;
+using KvStore.Http.Contracts.Membership;
 using Spectre.Console;
 
 namespace KvStore.Cli.Membership;
@@ -35,22 +35,19 @@ internal static class TransfersCommand
     {
         if (Console.IsErrorRedirected || context.WantsJson) await WatchPlain(context, endpoint);
         else await WatchBar(context, endpoint);
-        var ring = await endpoint.Get("/v1/ring", context.Cancelled);
-        if (context.WantsJson) Json.Write(new { schema = 1, epoch = ring.Text("epoch"), changing = false });
-        else Console.WriteLine($"the ring is {ring.Text("epoch")}, and at rest");
+        var ring = await endpoint.GetRing(context.Cancelled);
+        if (context.WantsJson) Json.Write(new { schema = 1, epoch = ring.Epoch, changing = false });
+        else Console.WriteLine($"the ring is {ring.Epoch}, and at rest");
         return ExitCode.Done;
     }
 
-    /// <summary>Returns advice on how to finish a blocked ring change, or null if it is not blocked.</summary>
-    public static string? AdviceOf(JsonElement ring) => ring.TryGetProperty("advice", out var advice) ? advice.GetString() : null;
-
     private static async Task<int> Show(VerbContext context)
     {
-        var answers = await context.Cluster.AskAll(HttpMethod.Get, TransferPoll.Path, context.Cancelled);
+        var answers = await context.Cluster.AskAll<TransfersResponse>(HttpMethod.Get, TransferPoll.Path, context.Cancelled);
         if (context.WantsJson) return HttpVerb.WriteJson(context, answers);
         var (endpoint, _) = await context.Cluster.AnyNode(context.Cancelled);
-        var summary = TransferSummary.Of([.. answers.Select(answer => answer.Answer).OfType<JsonElement>()]);
-        using (endpoint) HttpVerb.Remark(Words(await endpoint.Get("/v1/ring", context.Cancelled), summary));
+        var summary = TransferSummary.Of([.. answers.Select(answer => answer.Answer).OfType<TransfersResponse>()]);
+        using (endpoint) HttpVerb.Remark(Words(await endpoint.GetRing(context.Cancelled), summary));
         var table = new TextTable("node", "does", "partition", "to", "bytes");
         foreach (var (node, answer) in answers)
         {
@@ -62,18 +59,17 @@ internal static class TransfersCommand
     }
 
     /// <summary>Returns a row for each image of a node, and for each of its other transfers.</summary>
-    internal static IEnumerable<string[]> RowsOf(string node, JsonElement answer, Func<string, string> nameOf)
+    internal static IEnumerable<string[]> RowsOf(string node, TransfersResponse answer, Func<string, string> nameOf)
     {
-        var images = answer.Items("images").ToLookup(image => image.Text("direction"));
+        var images = answer.Images.ToLookup(image => image.Direction);
         foreach (var image in images["in"])
-            yield return [node, "is filled", image.Text("partition"), node, TransferSummary.BytesOf(image)];
-        var otherFills = answer.Items("filling").Select(partition => partition.ToString())
-            .Except(images["in"].Select(image => image.Text("partition")));
-        foreach (var partition in otherFills) yield return [node, "is filled", partition, node, ""];
+            yield return [node, "is filled", $"{image.Partition}", node, TransferSummary.BytesOf(image)];
+        var otherFills = answer.Filling.Except(images["in"].Select(image => image.Partition));
+        foreach (var partition in otherFills) yield return [node, "is filled", $"{partition}", node, ""];
         foreach (var image in images["out"])
-            yield return [node, "sends", image.Text("partition"), nameOf(image.Text("peer")), TransferSummary.BytesOf(image)];
-        foreach (var stream in answer.Items("sending"))
-            yield return [node, "sends", stream.Text("partition"), nameOf(stream.Text("to")), ""];
+            yield return [node, "sends", $"{image.Partition}", nameOf(image.Peer), TransferSummary.BytesOf(image)];
+        foreach (var stream in answer.Sending)
+            yield return [node, "sends", $"{stream.Partition}", nameOf(stream.To), ""];
     }
 
     private static async Task WatchPlain(VerbContext context, NodeHttpClient endpoint)
@@ -108,12 +104,12 @@ internal static class TransfersCommand
                 string? shown = null;
                 while (await Look(context, endpoint) is { } ring)
                 {
-                    var advice = AdviceOf(ring);
+                    var advice = ring.Advice;
                     if (advice is not null && advice != shown) console.WriteLine(advice);
                     shown = advice;
-                    var moved = ring.Number("moved");
-                    var moving = ring.Number("moving");
-                    var waiting = ring.Number("waiting");
+                    var moved = ring.Moved;
+                    var moving = ring.Moving;
+                    var waiting = ring.Waiting;
                     bar.MaxValue = Math.Max(1, moved + moving + waiting);
                     bar.Value = moved;
                     bar.Description = $"{moved} of {moved + moving + waiting} partitions moved, {moving} in progress"
@@ -124,15 +120,15 @@ internal static class TransfersCommand
     }
 
     /// <summary>Waits for the poll interval and returns the ring, or null if it is no longer changing.</summary>
-    private static async Task<JsonElement?> Look(VerbContext context, NodeHttpClient endpoint)
+    private static async Task<RingResponse?> Look(VerbContext context, NodeHttpClient endpoint)
     {
         await Task.Delay(LookEvery, context.Cancelled);
-        var ring = await endpoint.Get("/v1/ring", context.Cancelled);
-        return ring.Is("changing") ? ring : null;
+        var ring = await endpoint.GetRing(context.Cancelled);
+        return ring.Changing ? ring : null;
     }
 
-    private static string Words(JsonElement ring, TransferSummary summary) => ring.Is("changing")
-        ? $"ring {ring.Text("epoch")}: {ring.Text("moved")} partitions moved, {ring.Text("moving")} in progress, "
-            + $"{ring.Text("waiting")} waiting{summary.Suffix()}" + (AdviceOf(ring) is { } advice ? $". {advice}" : "")
-        : $"ring {ring.Text("epoch")}: at rest, nothing moves";
+    private static string Words(RingResponse ring, TransferSummary summary) => ring.Changing
+        ? $"ring {ring.Epoch}: {ring.Moved} partitions moved, {ring.Moving} in progress, "
+            + $"{ring.Waiting} waiting{summary.Suffix()}" + (ring.Advice is { } advice ? $". {advice}" : "")
+        : $"ring {ring.Epoch}: at rest, nothing moves";
 }

@@ -1,7 +1,6 @@
 using System.Net.Http.Headers;
-using System.Text.Json;
 using KvStore.Cli.LocalCluster;
-using KvStore.Cli.Output;
+using KvStore.Http.Contracts.Status;
 using KvStore.Wire;
 
 namespace KvStore.Cli.Nodes;
@@ -26,9 +25,9 @@ internal sealed record Addressee
     public ClusterDirectory? Directory { get; init; }
 
     /// <summary>Returns this addressee, limited to the cluster that has reported the status.</summary>
-    public Addressee InClusterOf(JsonElement status)
+    public Addressee InClusterOf(NodeStatus status)
     {
-        var cluster = FieldOf(status, "cluster");
+        var cluster = status.Cluster;
         var isId = cluster.Length == IdLength && cluster.All(char.IsAsciiHexDigit);
         return isId ? this with { Cluster = cluster } : this;
     }
@@ -40,11 +39,11 @@ internal sealed record Addressee
     }
 
     /// <summary>Returns whether the status is that of the addressee.</summary>
-    public bool Matches(JsonElement status)
+    public bool Matches(StatusOrigin status)
     {
-        var isOtherCluster = Cluster is not null && FieldOf(status, "cluster") != Cluster;
-        var isOtherNode = Node is not null && FieldOf(status, "node_id") != Node;
-        var isCopy = Directory?.RunsFromTwin(FieldOf(status, "node_id"), FieldOf(status, "directory")) == true;
+        var isOtherCluster = Cluster is not null && status.Cluster != Cluster;
+        var isOtherNode = Node is not null && status.NodeId != Node;
+        var isCopy = Directory?.RunsFromTwin(status.NodeId, status.Directory ?? "") == true;
         return !isOtherCluster && !isOtherNode && !isCopy;
     }
 
@@ -60,7 +59,4 @@ internal sealed record Addressee
         return $"a node of another cluster answers at {place}; nothing was done there. "
             + "Check that the intended node runs, and that this address leads to it.";
     }
-
-    private static string FieldOf(JsonElement status, string name) =>
-        status.ValueKind == JsonValueKind.Object ? status.Text(name) : "";
 }

@@ -1,5 +1,5 @@
-using System.Text.Json;
 using KvStore.Cli.Output;
+using KvStore.Http.Contracts.Buckets;
 
 namespace KvStore.Cli.Nodes;
 
@@ -9,18 +9,20 @@ internal sealed record BucketContents(long? Keys, long? Items, long? Events, lon
     /// <summary>A node omits a slow count from its reply, but continues counting.</summary>
     private const int MaxRequests = 3;
 
+    private static readonly BucketContents Empty = new(0, 0, 0, 0, 0), Uncounted = new(null, null, null, null, null);
+
     /// <summary>Returns the contents of each bucket and database that the account may read, by name.</summary>
     public static async Task<Dictionary<string, BucketContents>> OfAll(VerbContext context)
     {
         var (endpoint, _) = await context.Cluster.AnyNode(context.Cancelled);
         using (endpoint)
         {
-            var list = await endpoint.Get("/v1/buckets", context.Cancelled);
-            for (var sent = 1; sent < MaxRequests && list.Items("buckets").Any(bucket => Of(bucket).Keys is null); sent++)
-                list = await endpoint.Get("/v1/buckets", context.Cancelled);
-            var all = list.Items("buckets").ToDictionary(bucket => bucket.Text("name"), Of);
-            foreach (var database in list.Items("databases"))
-                all.TryAdd(database.Text("name"), database.Is("empty") ? new BucketContents(0, 0, 0, 0, 0) : Of(database));
+            var list = await endpoint.Get<BucketsResponse>("/v1/buckets", context.Cancelled);
+            for (var sent = 1; sent < MaxRequests && list.Buckets.Any(bucket => bucket.Keys is null); sent++)
+                list = await endpoint.Get<BucketsResponse>("/v1/buckets", context.Cancelled);
+            var all = list.Buckets.ToDictionary(bucket => bucket.Name, Of);
+            foreach (var database in list.Databases)
+                all.TryAdd(database.Name, database.Empty ? Empty : Uncounted);
             return all;
         }
     }
@@ -37,11 +39,6 @@ internal sealed record BucketContents(long? Keys, long? Items, long? Events, lon
             + (Events is null ? ", and any items and events, which were not counted" : $" ({ByteSize.Text(Bytes ?? 0)})");
     }
 
-    private static BucketContents Of(JsonElement bucket)
-    {
-        return new BucketContents(Count("keys"), Count("items"), Count("events"), Count("snapshots"), Count("bytes"));
-
-        long? Count(string name) =>
-            bucket.TryGetProperty(name, out var value) && value.ValueKind == JsonValueKind.Number ? value.GetInt64() : null;
-    }
+    private static BucketContents Of(BucketsResponse.Bucket bucket) =>
+        new(bucket.Keys, bucket.Items, bucket.Events, bucket.Snapshots, bucket.Bytes);
 }

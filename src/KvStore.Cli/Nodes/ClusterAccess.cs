@@ -1,8 +1,9 @@
 using System.Collections.Concurrent;
 using System.Globalization;
-using System.Text.Json;
 using KvStore.Cli.LocalCluster;
-using KvStore.Cli.Output;
+using KvStore.Http.Contracts;
+using KvStore.Http.Contracts.Membership;
+using KvStore.Http.Contracts.Status;
 
 namespace KvStore.Cli.Nodes;
 
@@ -67,7 +68,7 @@ internal sealed class ClusterAccess
     public NodeHttpClient ClientOf(NodeTarget node) => new(node.Place, KeysOf(node));
 
     /// <summary>Returns the first node that responds, and its status. A local site that is cut off is asked last.</summary>
-    public async Task<(NodeHttpClient Endpoint, JsonElement Status)> AnyNode(CancellationToken cancelled)
+    public async Task<(NodeHttpClient Endpoint, NodeStatus Status)> AnyNode(CancellationToken cancelled)
     {
         await RequireNoTwins(cancelled);
         var cutOff = CutOffSites();
@@ -89,18 +90,18 @@ internal sealed class ClusterAccess
     /// node may have been down when they were staged.
     /// </summary>
     /// <exception cref="CliException">Several have, so kv commit could start other changes than kv plan has shown.</exception>
-    public async Task<(NodeHttpClient Endpoint, JsonElement Status)> StagingNode(CancellationToken cancelled)
+    public async Task<(NodeHttpClient Endpoint, NodeStatus Status)> StagingNode(CancellationToken cancelled)
     {
         var first = await AnyNode(cancelled);
         if (Layout is null) return first;
-        var members = (await first.Endpoint.Get("/v1/ring", cancelled)).Items("members");
-        var reachable = members.Where(member => member.Text("reachable") != "no").Select(member => member.Text("node_id"));
-        List<(NodeTarget Node, JsonElement Status, string Changes)> staging = [];
+        var members = (await first.Endpoint.GetRing(cancelled)).Members;
+        var reachable = members.Where(member => member.Reachable).Select(member => member.NodeId);
+        List<(NodeTarget Node, NodeStatus Status, string Changes)> staging = [];
         foreach (var node in Nodes.IntersectBy(reachable, node => node.Local!.Id))
         {
-            var ring = await Ask(node, HttpMethod.Get, "/v1/ring", cancelled);
-            if (ring?.Items("staged").Any() != true || await StatusOf(node, cancelled) is not { } status) continue;
-            staging.Add((node, status, string.Join(", ", ring.Value.Items("staged"))));
+            var ring = await Ask<RingResponse>(node, HttpMethod.Get, "/v1/ring", cancelled);
+            if (ring is not { Staged.Count: > 0 } || await StatusOf(node, cancelled) is not { } status) continue;
+            staging.Add((node, status, string.Join(", ", ring.Staged)));
         }
 
         if (staging.Count == 0) return first;
@@ -125,21 +126,23 @@ internal sealed class ClusterAccess
     public async Task<IReadOnlyList<NodeTarget>> Covered(CancellationToken cancelled) =>
         _covered ??= Layout is null ? await Members.FindAll(cancelled) : Nodes;
 
-    public Task<IReadOnlyList<(NodeTarget Node, JsonElement? Answer)>> AskAll(
-        HttpMethod method, string path, CancellationToken cancelled) =>
-        AskAll(method, _ => path, cancelled);
+    public Task<IReadOnlyList<(NodeTarget Node, T? Answer)>> AskAll<T>(
+        HttpMethod method, string path, CancellationToken cancelled)
+        where T : ApiResponse =>
+        AskAll<T>(method, _ => path, cancelled);
 
     /// <summary>
     /// Sends a request to all <see cref="Covered"/> nodes concurrently. The response is null for a node that does not respond.
     /// Such a local node is omitted if it has left the ring.
     /// </summary>
-    public async Task<IReadOnlyList<(NodeTarget Node, JsonElement? Answer)>> AskAll(
+    public async Task<IReadOnlyList<(NodeTarget Node, T? Answer)>> AskAll<T>(
         HttpMethod method, Func<NodeTarget, string> pathOf, CancellationToken cancelled)
+        where T : ApiResponse
     {
         if (method != HttpMethod.Get) await RequireNoTwins(cancelled);
         var nodes = await Covered(cancelled);
         var answers = await Task.WhenAll(
-            nodes.Select(async node => (Node: node, Answer: await Ask(node, method, pathOf(node), cancelled))));
+            nodes.Select(async node => (Node: node, Answer: await Ask<T>(node, method, pathOf(node), cancelled))));
         if (Layout is null || answers.All(answer => answer.Answer is not null)) return answers;
         var now = (await LocalRing.Follow(Directory, Layout, cancelled)).Nodes.ToDictionary(node => node.Id);
         return
@@ -158,13 +161,13 @@ internal sealed class ClusterAccess
             : nodeId[..Math.Min(8, nodeId.Length)];
 
     /// <summary>Resolves a local node number, an id or an id prefix to the full id of a member or joining node.</summary>
-    public string IdOf(string text, JsonElement ring)
+    public string IdOf(string text, RingResponse ring)
     {
         if (Layout is { } layout && int.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out var index)
             && layout.Nodes.FirstOrDefault(node => node.Index == index) is { } local) return local.Id;
         const int idLength = 32, shortest = 4;
         if (text.Length == idLength) return text;
-        var known = ring.Items("members").Concat(ring.Items("newcomers")).Select(node => node.Text("node_id"));
+        var known = ring.Members.Select(member => member.NodeId).Concat(ring.Newcomers.Select(newcomer => newcomer.NodeId));
         var meant = text.Length < shortest
             ? []
             : known.Where(id => id.StartsWith(text, StringComparison.OrdinalIgnoreCase)).ToList();
@@ -188,25 +191,27 @@ internal sealed class ClusterAccess
         : Keys with { Addressee = Keys.Addressee with { Node = node.Id } };
 
     /// <summary>The failure of an only node is thrown, because it is the command's.</summary>
-    private async Task<JsonElement?> StatusOf(NodeTarget node, CancellationToken cancelled)
+    private async Task<NodeStatus?> StatusOf(NodeTarget node, CancellationToken cancelled)
     {
-        if (Nodes.Count > 1) return await Ask(node, HttpMethod.Get, NodeHttpClient.StatusPath, cancelled);
+        if (Nodes.Count > 1) return await Ask<NodeStatus>(node, HttpMethod.Get, NodeHttpClient.StatusPath, cancelled);
         using var endpoint = ClientOf(node);
-        return await endpoint.Get(NodeHttpClient.StatusPath, cancelled);
+        return await endpoint.GetStatus(cancelled);
     }
 
     /// <summary>Returns null if the node does not respond.</summary>
-    public async Task<JsonElement?> Ask(NodeTarget node, HttpMethod method, string path, CancellationToken cancelled)
+    public async Task<T?> Ask<T>(NodeTarget node, HttpMethod method, string path, CancellationToken cancelled)
+        where T : ApiResponse
     {
         if (!node.HasPlace) return null;
         using var endpoint = ClientOf(node);
         try
         {
             return method == HttpMethod.Get
-                ? await endpoint.TryGet(path, Glance, cancelled)
-                : await endpoint.Send(method, path, cancelled);
+                ? await endpoint.TryGet<T>(path, Glance, cancelled)
+                : await endpoint.Send<T>(method, path, cancelled);
         }
-        catch (CliException problem) when (problem.ExitCode is ExitCode.NothingThere or ExitCode.Unknown)
+        catch (CliException problem)
+            when (problem is { ExitCode: ExitCode.NothingThere or ExitCode.Unknown, IsPermanent: false })
         {
             return null;
         }

@@ -1,5 +1,4 @@
-using System.Text.Json;
-using KvStore.Cli.Output;
+using KvStore.Http.Contracts.Status;
 
 namespace KvStore.Cli.Nodes;
 
@@ -9,9 +8,9 @@ internal sealed record CopyProblem(string Kind, string Node, string What, string
     /// <summary>Whether stored data is wrong or unreadable, and not merely away or behind.</summary>
     public bool IsDamage => Kind is not ("unreachable" or "incomplete" or "disk_full");
 
-    public static IEnumerable<CopyProblem> In(params IEnumerable<JsonElement> statuses) => statuses
-        .SelectMany(status => status.Items("problems"))
-        .Select(one => new CopyProblem(one.Text("kind"), one.Text("node_id"), one.Text("what"), one.Text("fix")))
+    public static IEnumerable<CopyProblem> In(params IEnumerable<NodeStatus> statuses) => statuses
+        .SelectMany(status => status.Problems)
+        .Select(one => new CopyProblem(one.Kind, one.NodeId, one.What, one.Fix))
         .DistinctBy(problem => (problem.Kind, problem.Node));
 
     public string Describe(string name) => $"node {name} {What}. {Fix}";

@@ -1,7 +1,6 @@
-using System.Text.Json;
 using Akka.Configuration;
-using KvStore.Cli.Output;
 using KvStore.Client;
+using KvStore.Http.Contracts.Status;
 using KvStore.Wire;
 
 namespace KvStore.Cli.Nodes;
@@ -21,12 +20,11 @@ internal static class DataAccess
         {
             try
             {
-                var maxValueBytes = status.Number("max_value");
                 var options = new KvClientOptions
                 {
                     ConnectTimeout = ConnectWithin,
                     RequestTimeout = timeout,
-                    MaxValueBytes = maxValueBytes > 0 ? maxValueBytes : KvClientOptions.Default.MaxValueBytes,
+                    MaxValueBytes = status.MaxValue,
                 };
                 var contacts = await RemotingContacts.Of(
                     status, endpoint.Place, place => RemotingContacts.Accepts(place, context.Cancelled));
@@ -61,18 +59,17 @@ internal static class DataAccess
         }
     }
 
-    public static bool UsesTls(JsonElement status) => status.Text("address").Contains(".ssl.", StringComparison.Ordinal);
+    public static bool UsesTls(NodeStatus status) => status.Address.Contains(".ssl.", StringComparison.Ordinal);
 
     /// <summary>Behind a tunnel, the node's remoting address may lead to a cluster on this machine.</summary>
-    private static async Task RequireSameCluster(KvClient client, string place, JsonElement status)
+    private static async Task RequireSameCluster(KvClient client, string place, NodeStatus status)
     {
-        var meant = status.Text("cluster");
         var reached = (await client.GetRingAsync()).Cluster.ToString();
-        if (meant.Length == 0 || meant == reached) return;
+        if (reached == status.Cluster) return;
         await client.DisposeAsync();
         throw new CliException(
             ExitCode.NothingThere,
-            $"the node at {place} has the remoting address {status.Text("address")}, but from here its cluster's addresses lead "
+            $"the node at {place} has the remoting address {status.Address}, but from here its cluster's addresses lead "
             + "to another cluster; nothing was done. Run the command on a machine that reaches the nodes' remoting ports.");
     }
 

@@ -1,4 +1,4 @@
-using System.Text.Json;
+using KvStore.Http.Contracts.Status;
 using KvStore.Transfer.Loading;
 
 namespace KvStore.Cli.Nodes;
@@ -10,7 +10,7 @@ internal sealed class FailoverClient : IDisposable
     private readonly RetryPolicy _retries;
     private int _current;
 
-    private FailoverClient(NodeHttpClient[] endpoints, JsonElement status, TimeSpan timeout)
+    private FailoverClient(NodeHttpClient[] endpoints, NodeStatus status, TimeSpan timeout)
     {
         _endpoints = endpoints;
         Status = status;
@@ -18,7 +18,7 @@ internal sealed class FailoverClient : IDisposable
     }
 
     /// <summary>The status of the first node that has responded.</summary>
-    public JsonElement Status { get; }
+    public NodeStatus Status { get; }
 
     /// <summary>The node for a request that must not be retried.</summary>
     public NodeHttpClient Current => _endpoints[Volatile.Read(ref _current)];
@@ -30,7 +30,7 @@ internal sealed class FailoverClient : IDisposable
         return new FailoverClient([first, .. others], status, timeout);
     }
 
-    public Task<JsonElement> Insist(Func<NodeHttpClient, Task<JsonElement>> ask, CancellationToken cancelled) =>
+    public Task<T> Insist<T>(Func<NodeHttpClient, Task<T>> ask, CancellationToken cancelled) =>
         _retries.While(() => AskCurrent(ask), IsTemporary, cancelled);
 
     public void Dispose()
@@ -38,9 +38,10 @@ internal sealed class FailoverClient : IDisposable
         foreach (var endpoint in _endpoints) endpoint.Dispose();
     }
 
-    private static bool IsTemporary(Exception problem) => problem is CliException { ExitCode: not ExitCode.Failed };
+    private static bool IsTemporary(Exception problem) =>
+        problem is CliException { ExitCode: not ExitCode.Failed, IsPermanent: false };
 
-    private async Task<JsonElement> AskCurrent(Func<NodeHttpClient, Task<JsonElement>> ask)
+    private async Task<T> AskCurrent<T>(Func<NodeHttpClient, Task<T>> ask)
     {
         var asked = Volatile.Read(ref _current);
         try

@@ -1,7 +1,7 @@
 using System.Globalization;
-using System.Text.Json;
 using KvStore.Cli.LocalCluster;
 using KvStore.Core.Identity;
+using KvStore.Http.Contracts.Membership;
 
 namespace KvStore.Cli.Nodes;
 
@@ -31,26 +31,26 @@ internal static class LocalRing
     {
         var rings = await Task.WhenAll(
             layout.Nodes.Where(NodeProcess.IsRunning).Select(node => RingOf(directory, layout, node, cancelled)));
-        return rings.Where(ring => ring is not null).MaxBy(ring => EpochOf(ring!.Value)) is { } newest
+        return rings.OfType<RingResponse>().MaxBy(EpochOf) is { } newest
             ? Follow(directory, layout, newest)
             : layout;
     }
 
     /// <summary>Updates the layout from the given ring, and saves it if it changed.</summary>
-    public static ClusterLayout Follow(ClusterDirectory directory, ClusterLayout layout, JsonElement ring)
+    public static ClusterLayout Follow(ClusterDirectory directory, ClusterLayout layout, RingResponse ring)
     {
         var followed = layout.Following(ring);
         if (!followed.Nodes.SequenceEqual(layout.Nodes)) directory.Save(followed);
         return followed;
     }
 
-    private static async Task<JsonElement?> RingOf(
+    private static async Task<RingResponse?> RingOf(
         ClusterDirectory directory, ClusterLayout layout, LocalNode node, CancellationToken cancelled)
     {
         using var endpoint = new NodeHttpClient($"127.0.0.1:{node.HttpPort}", directory.KeysOf(layout).For(directory, node));
         try
         {
-            return await endpoint.TryGet("/v1/ring", Glance, cancelled);
+            return await endpoint.TryGet<RingResponse>("/v1/ring", Glance, cancelled);
         }
         catch (CliException)
         {
@@ -59,9 +59,9 @@ internal static class LocalRing
         }
     }
 
-    private static RingEpoch EpochOf(JsonElement ring)
+    private static RingEpoch EpochOf(RingResponse ring)
     {
-        var parts = ring.GetProperty("epoch").GetString()!.Split('.');
+        var parts = ring.Epoch.Split('.');
         return new RingEpoch(
             uint.Parse(parts[0], CultureInfo.InvariantCulture), ulong.Parse(parts[1], CultureInfo.InvariantCulture));
     }

@@ -1,5 +1,4 @@
-using System.Text.Json;
-using KvStore.Cli.Output;
+using KvStore.Http.Contracts.Status;
 
 namespace KvStore.Cli.Nodes;
 
@@ -24,29 +23,29 @@ internal sealed class MemberLocator(ClusterAccess cluster)
         {
             var (endpoint, status) = await cluster.AnyNode(cancelled);
             endpoint.Dispose();
-            var isSpreading = status.Items("members").Any(member => member.Is("reachable") && member.Text("highest_level") is "");
+            var isSpreading = status.Members.Any(member => member.Reachable && member.HighestLevel is null);
             if (!isSpreading || poll == MaxPolls) return await AllIn(status, endpoint.Place, cancelled);
             await Task.Delay(PollEvery, cancelled);
         }
     }
 
     /// <summary>Returns the node that has reported the status at <paramref name="entry"/>, and then the other members.</summary>
-    public async Task<List<NodeTarget>> AllIn(JsonElement status, string entry, CancellationToken cancelled) =>
+    public async Task<List<NodeTarget>> AllIn(NodeStatus status, string entry, CancellationToken cancelled) =>
     [
         await Responder(status, entry, cancelled),
-        .. from member in status.Items("members")
-           where member.Text("node_id") != status.Text("node_id")
-           select TargetOf(member.Text("node_id"), PlaceOf(member, entry)),
+        .. from member in status.Members
+           where member.NodeId != status.NodeId
+           select TargetOf(member.NodeId, PlaceOf(member, entry)),
     ];
 
     /// <summary>
     /// Returns the node that has reported the status, at its own address if it answers there. Otherwise
     /// <paramref name="entry"/> may be the only way to it, as with a forwarded port.
     /// </summary>
-    public async Task<NodeTarget> Responder(JsonElement status, string entry, CancellationToken cancelled)
+    public async Task<NodeTarget> Responder(NodeStatus status, string entry, CancellationToken cancelled)
     {
-        var id = status.Text("node_id");
-        var advertised = status.Items("members").Where(member => member.Text("node_id") == id)
+        var id = status.NodeId;
+        var advertised = status.Members.Where(member => member.NodeId == id)
             .Select(member => PlaceOf(member, entry)).FirstOrDefault();
         if (advertised is null || advertised == entry) return TargetOf(id, entry);
         var direct = TargetOf(id, advertised);
@@ -57,21 +56,21 @@ internal sealed class MemberLocator(ClusterAccess cluster)
     public string? PlaceOf(string id, string? advertised, string? remoting, string entry) =>
         cluster.Nodes.FirstOrDefault(node => node.Id == id)?.Place ?? MemberPlace.Of(advertised, remoting, entry);
 
-    private string? PlaceOf(JsonElement member, string entry) =>
-        PlaceOf(member.Text("node_id"), member.Text("http"), member.Text("address"), entry);
+    private string? PlaceOf(NodeStatus.Member member, string entry) =>
+        PlaceOf(member.NodeId, member.Http, member.Address, entry);
 
     private NodeTarget TargetOf(string id, string? place) =>
         cluster.Nodes.FirstOrDefault(node => node.Id == id)
         ?? new NodeTarget(place ?? cluster.NameOf(id), place ?? "", Local: null) { Id = id };
 
-    private async Task<bool> IsSameNode(NodeTarget node, JsonElement status, CancellationToken cancelled)
+    private async Task<bool> IsSameNode(NodeTarget node, NodeStatus status, CancellationToken cancelled)
     {
         using var endpoint = cluster.ClientOf(node);
         try
         {
             // A node that runs on a copy of the data has the same id.
-            var found = await endpoint.TryGet(NodeHttpClient.StatusPath, ProbeTimeout, cancelled);
-            return found?.Text("directory") == status.Text("directory");
+            var found = await endpoint.TryGet<NodeStatus>(NodeHttpClient.StatusPath, ProbeTimeout, cancelled);
+            return found is not null && found.Directory == status.Directory;
         }
         catch (CliException)
         {

@@ -1,8 +1,11 @@
 using System.Net;
 using System.Net.Sockets;
 using System.Text.Json;
-using System.Text.Json.Nodes;
 using KvStore.Core.Accounts;
+using KvStore.Http.Contracts;
+using KvStore.Http.Contracts.Membership;
+using KvStore.Http.Contracts.Outcomes;
+using KvStore.Http.Contracts.Status;
 
 namespace KvStore.Cli.Nodes;
 
@@ -21,9 +24,6 @@ internal sealed class NodeHttpClient(string place, ClientCredentials keys, bool 
     /// <summary>Longer than a node waits for a majority of the others.</summary>
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(20);
 
-    /// <summary>An item of a table can be nested more deeply than the default allows.</summary>
-    private static readonly JsonSerializerOptions Deep = new() { MaxDepth = 128 };
-
     private readonly HttpClient _http = keys.NewClient(place, Timeout);
     private readonly string _address = $"{keys.Scheme}://{place}";
     private volatile bool _isVerified = isVerified;
@@ -34,12 +34,17 @@ internal sealed class NodeHttpClient(string place, ClientCredentials keys, bool 
     /// <summary>The error message if a node other than the addressee has answered; otherwise null.</summary>
     public string? Stranger { get; private set; }
 
+    public Task<NodeStatus> GetStatus(CancellationToken cancelled) => Get<NodeStatus>(StatusPath, cancelled);
+
+    public Task<RingResponse> GetRing(CancellationToken cancelled) => Get<RingResponse>("/v1/ring", cancelled);
+
     /// <summary>Sends a GET request and returns the response body.</summary>
-    public async Task<JsonElement> Get(string path, CancellationToken cancelled)
+    public async Task<T> Get<T>(string path, CancellationToken cancelled)
+        where T : ApiResponse
     {
         try
         {
-            return await Send(HttpMethod.Get, path, cancelled);
+            return await Send<T>(HttpMethod.Get, path, cancelled);
         }
         catch (CliException problem) when (problem.ExitCode == ExitCode.Unknown)
         {
@@ -49,13 +54,14 @@ internal sealed class NodeHttpClient(string place, ClientCredentials keys, bool 
     }
 
     /// <summary>Sends a GET request. Returns null if the node does not respond within the timeout.</summary>
-    public async Task<JsonElement?> TryGet(string path, TimeSpan timeout, CancellationToken cancelled)
+    public async Task<T?> TryGet<T>(string path, TimeSpan timeout, CancellationToken cancelled)
+        where T : ApiResponse
     {
         using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancelled);
         limit.CancelAfter(timeout);
         try
         {
-            return await Send(HttpMethod.Get, path, limit.Token);
+            return await Send<T>(HttpMethod.Get, path, limit.Token);
         }
         catch (Exception problem) when (problem is CliException { ExitCode: not ExitCode.Failed }
             || (problem is OperationCanceledException && !cancelled.IsCancellationRequested))
@@ -65,22 +71,21 @@ internal sealed class NodeHttpClient(string place, ClientCredentials keys, bool 
     }
 
     /// <summary>Sends a request without a body and returns the response body.</summary>
-    public Task<JsonElement> Send(HttpMethod method, string path, CancellationToken cancelled) =>
-        Send(method, path, body: null, cancelled);
+    public Task<T> Send<T>(HttpMethod method, string path, CancellationToken cancelled)
+        where T : ApiResponse =>
+        Send<T>(method, path, body: null, cancelled);
 
-    public async Task<JsonElement> Send(HttpMethod method, string path, HttpContent? body, CancellationToken cancelled)
+    public async Task<T> Send<T>(HttpMethod method, string path, HttpContent? body, CancellationToken cancelled)
+        where T : ApiResponse
     {
         var isStatus = path == StatusPath;
         var needsCheck = !isStatus && !_isVerified && keys.Addressee != Addressee.Anyone;
-        if (needsCheck) await Get(StatusPath, cancelled);
+        if (needsCheck) await GetStatus(cancelled);
         try
         {
             var answer = await Exchange(method, path, body, cancelled);
-            if (!isStatus) return answer;
-            if (!keys.Addressee.Matches(answer)) throw RefuseStranger();
-            SupportedNodes.Require(answer, place);
-            _isVerified = true;
-            return answer;
+            if (isStatus) Verify(answer);
+            return Read<T>(answer, method, path);
         }
         catch (CliException problem) when (problem.ExitCode == ExitCode.NothingThere)
         {
@@ -92,13 +97,46 @@ internal sealed class NodeHttpClient(string place, ClientCredentials keys, bool 
 
     public void Dispose() => _http.Dispose();
 
-    private async Task<JsonElement> Exchange(HttpMethod method, string path, HttpContent? body, CancellationToken cancelled)
+    /// <summary>It precedes the strict reading, so that a stranger or an old node is reported as such.</summary>
+    private void Verify(string status)
+    {
+        RequireJson(status, HttpStatusCode.OK, StatusPath);
+        var origin = StatusOrigin.In(status);
+        if (!keys.Addressee.Matches(origin)) throw RefuseStranger();
+        SupportedNodes.Require(origin, place);
+        _isVerified = true;
+    }
+
+    private T Read<T>(string answer, HttpMethod method, string path)
+        where T : ApiResponse
+    {
+        try
+        {
+            return ApiJson.Read<T>(answer);
+        }
+        catch (JsonException problem)
+        {
+            RequireJson(answer, HttpStatusCode.OK, path);
+            var isRead = method == HttpMethod.Get;
+            var effect = isRead ? "The request changed nothing." : "The node has accepted the request, so check its effect.";
+            throw new CliException(
+                isRead ? ExitCode.Failed : ExitCode.Unknown,
+                $"the response of {place} to {method} {WithoutQuery(path)} cannot be read ({problem.Message.TrimEnd('.')}). "
+                + $"{effect} Use the kv of the node's release.")
+            {
+                IsPermanent = true,
+            };
+        }
+    }
+
+    /// <summary>Returns the body of a successful response.</summary>
+    private async Task<string> Exchange(HttpMethod method, string path, HttpContent? body, CancellationToken cancelled)
     {
         using var request = new HttpRequestMessage(method, new Uri(path, UriKind.Relative)) { Content = body };
         try
         {
             using var answer = await _http.SendAsync(request, cancelled);
-            return Understand(answer, await answer.Content.ReadAsStringAsync(cancelled));
+            return Understand(answer, path, await answer.Content.ReadAsStringAsync(cancelled));
         }
         catch (HttpRequestException problem) when (problem.HttpRequestError == HttpRequestError.SecureConnectionError)
         {
@@ -138,53 +176,45 @@ internal sealed class NodeHttpClient(string place, ClientCredentials keys, bool 
         return new CliException(ExitCode.NothingThere, Stranger);
     }
 
-    /// <summary>Returns what a node that has refused a login says to set, after a space. A proxy's refusal has no JSON.</summary>
-    private static string AdviceIn(string refusal)
+    private string Understand(HttpResponseMessage answer, string path, string text)
     {
-        try
-        {
-            return JsonNode.Parse(refusal) is JsonObject body && body["advice"] is { } advice ? $" {advice}" : "";
-        }
-        catch (JsonException)
-        {
-            return "";
-        }
-    }
-
-    private JsonElement Understand(HttpResponseMessage answer, string text)
-    {
+        if (answer.IsSuccessStatusCode) return text;
+        var error = AnyError.In(text);
         if (answer.StatusCode == HttpStatusCode.MisdirectedRequest) throw RefuseStranger();
         if (answer.StatusCode == HttpStatusCode.Unauthorized)
             throw new CliException(
                 ExitCode.Failed,
                 $"{_address} needs a password, and {(keys.Password is null ? "none" : "a wrong one")} was given; "
-                + $"nothing was done. Set KV_PASSWORD, and KV_USER for an account other than default.{AdviceIn(text)}");
-        JsonElement body;
-        try
-        {
-            body = JsonSerializer.Deserialize<JsonElement>(text, Deep);
-        }
-        catch (JsonException)
-        {
-            throw new CliException(
-                ExitCode.Failed,
-                $"the server at {_address} is not a node of KvStore, or one of another release "
-                + $"(HTTP {(int)answer.StatusCode} to {answer.RequestMessage!.RequestUri!.AbsolutePath}). Nothing was changed. "
-                + "Check that this is a node's HTTP port.");
-        }
-        if (answer.IsSuccessStatusCode) return body;
-        var words = body.ValueKind == JsonValueKind.Object && body.TryGetProperty("message", out var message)
-            ? message.ToString()
-            : text;
+                + "nothing was done. Set KV_PASSWORD, and KV_USER for an account other than default."
+                + (error.Advice is null ? "" : $" {error.Advice}"));
+        RequireJson(text, answer.StatusCode, path);
+        var words = error.Message ?? text;
         // The node cannot check logins yet, so it has not looked at the request.
-        if (answer.StatusCode == HttpStatusCode.ServiceUnavailable && body.ValueKind == JsonValueKind.Object
-            && body.TryGetProperty("login", out _))
+        if (answer.StatusCode == HttpStatusCode.ServiceUnavailable && error.Login is not null)
             throw new CliException(ExitCode.NothingThere, $"{_address}: {words}");
         // A short password is a usage error, although only the node knows the least length.
         if (words.Contains(PasswordHash.MinLengthSetting, StringComparison.Ordinal))
             throw new CliException(ExitCode.Usage, words);
         throw new CliException((int)answer.StatusCode == 503 ? ExitCode.Unknown : ExitCode.Failed, words);
     }
+
+    private void RequireJson(string text, HttpStatusCode status, string path)
+    {
+        try
+        {
+            JsonDocument.Parse(text, new JsonDocumentOptions { MaxDepth = ApiJson.MaxDepth }).Dispose();
+        }
+        catch (JsonException)
+        {
+            throw new CliException(
+                ExitCode.Failed,
+                $"the server at {_address} is not a node of KvStore, or one of another release "
+                + $"(HTTP {(int)status} to {WithoutQuery(path)}). Nothing was changed. "
+                + "Check that this is a node's HTTP port.");
+        }
+    }
+
+    private static string WithoutQuery(string path) => path.Split('?')[0];
 
     private static bool WasNeverSent(HttpRequestException problem) =>
         problem.HttpRequestError is HttpRequestError.ConnectionError or HttpRequestError.NameResolutionError;

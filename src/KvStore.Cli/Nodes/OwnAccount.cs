@@ -1,6 +1,6 @@
-using KvStore.Cli.Output;
 using KvStore.Core.Accounts;
 using KvStore.Core.Identity;
+using KvStore.Http.Contracts.Accounts;
 
 namespace KvStore.Cli.Nodes;
 
@@ -12,13 +12,10 @@ internal sealed record OwnAccount(string Name, Rights Rights)
     /// <summary>Returns the account at the HTTP port.</summary>
     public static async Task<OwnAccount> At(NodeHttpClient node, CancellationToken cancelled)
     {
-        var reply = await node.Get("/v1/whoami", cancelled);
-        var role = RoleNames.Parse(reply.Text("role")) ?? Role.Admin;
-        var plain = new Rights(role, Patterns("buckets"), Patterns("keys"), Patterns("channels"));
-        string[] rules = [.. reply.Items("rules").Select(rule => rule.GetString()!)];
-        return new OwnAccount(reply.Text("name"), StoredRules.Read(plain, rules) ?? plain);
-
-        PatternSet Patterns(string name) => new(reply.Items(name).Select(pattern => pattern.GetString()!));
+        var reply = await node.Get<WhoAmIResponse>("/v1/whoami", cancelled);
+        var role = RoleNames.Parse(reply.Role) ?? Role.Admin;
+        var plain = new Rights(role, new PatternSet(reply.Buckets), new PatternSet(reply.Keys), new PatternSet(reply.Channels));
+        return new OwnAccount(reply.Name, StoredRules.Read(plain, [.. reply.Rules]) ?? plain);
     }
 
     /// <summary>Returns the account of <see cref="DataAccess"/>, or no limits if that is not the HTTP port's.</summary>

@@ -1,6 +1,5 @@
 using System.Net.Sockets;
-using System.Text.Json;
-using KvStore.Cli.Output;
+using KvStore.Http.Contracts.Status;
 
 namespace KvStore.Cli.Nodes;
 
@@ -13,13 +12,13 @@ internal static class RemotingContacts
     /// <param name="status">The node's status.</param>
     /// <param name="entry">The HTTP address at which the command has reached the node.</param>
     /// <param name="accepts">Returns whether a HOST:PORT accepts connections.</param>
-    public static async Task<IReadOnlyList<string>> Of(JsonElement status, string entry, Func<Uri, Task<bool>> accepts)
+    public static async Task<IReadOnlyList<string>> Of(NodeStatus status, string entry, Func<Uri, Task<bool>> accepts)
     {
-        var own = status.Text("address");
+        var own = status.Address;
         var system = own[..(own.IndexOf('@', StringComparison.Ordinal) + 1)];
         List<string> places = [own[system.Length..]];
-        if (await FromOutside(places[0], status.Text("public_address"), entry, accepts) is { } outside) places.Insert(0, outside);
-        places.AddRange(status.Items("members").Where(member => member.Is("reachable")).Select(member => member.Text("address")));
+        if (await FromOutside(places[0], status.PublicAddress, entry, accepts) is { } outside) places.Insert(0, outside);
+        places.AddRange(status.Members.Where(member => member.Reachable).Select(member => member.Address));
         return [.. places.Distinct().Select(place => system + place)];
     }
 
@@ -38,7 +37,7 @@ internal static class RemotingContacts
     }
 
     /// <summary>Returns another address of the node's remoting port, or null if the advertised one should do.</summary>
-    private static async Task<string?> FromOutside(string own, string published, string entry, Func<Uri, Task<bool>> accepts)
+    private static async Task<string?> FromOutside(string own, string? published, string entry, Func<Uri, Task<bool>> accepts)
     {
         if (UriOf(own) is not { } advertised || UriOf(entry) is not { } http) return null;
 
@@ -50,5 +49,5 @@ internal static class RemotingContacts
         return $"{http.Host}:{advertised.Port}";
     }
 
-    private static Uri? UriOf(string place) => Uri.TryCreate($"http://{place}", UriKind.Absolute, out var uri) ? uri : null;
+    private static Uri? UriOf(string? place) => Uri.TryCreate($"http://{place}", UriKind.Absolute, out var uri) ? uri : null;
 }

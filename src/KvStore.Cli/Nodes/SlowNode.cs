@@ -1,5 +1,4 @@
-using System.Text.Json;
-using KvStore.Cli.Output;
+using KvStore.Http.Contracts.Status;
 
 namespace KvStore.Cli.Nodes;
 
@@ -11,13 +10,12 @@ namespace KvStore.Cli.Nodes;
 internal sealed record SlowNode(string Id, string Reason, string Because, IReadOnlyList<string> SeenBy)
 {
     /// <summary>Collects the slow nodes from responses to /v1/status.</summary>
-    public static List<SlowNode> In(IEnumerable<JsonElement> statuses) =>
+    public static List<SlowNode> In(IEnumerable<NodeStatus> statuses) =>
     [
         .. from status in statuses
-           from member in status.Items("members")
-           where member.Text("slow").Length > 0
-           group status.Text("node_id")
-               by (Id: member.Text("node_id"), Reason: member.Text("slow"), Because: member.Text("slow_because")) into reports
+           from member in status.Members
+           where member.Slow is not null
+           group status.NodeId by (Id: member.NodeId, Reason: member.Slow, Because: member.SlowBecause ?? "") into reports
            select new SlowNode(reports.Key.Id, reports.Key.Reason, reports.Key.Because, [.. reports]),
     ];
 

@@ -1,5 +1,5 @@
-using System.Text.Json;
 using KvStore.Cli.Output;
+using KvStore.Http.Contracts.Membership;
 
 namespace KvStore.Cli.Nodes;
 
@@ -11,21 +11,22 @@ internal sealed class TransferPoll(ClusterAccess cluster, CancellationToken canc
 {
     public const string Path = "/v1/ring/transfers";
 
-    private Task<JsonElement?[]>? _asking;
+    private Task<TransfersResponse?[]>? _asking;
     private TransferSummary _latest;
 
     /// <summary>Returns the last complete summary, and asks again unless some answers are still due.</summary>
     public TransferSummary Next()
     {
         if (_asking is { IsCompleted: false }) return _latest;
-        if (_asking is { IsCompletedSuccessfully: true }) _latest = TransferSummary.Of([.. _asking.Result.OfType<JsonElement>()]);
+        if (_asking is { IsCompletedSuccessfully: true })
+            _latest = TransferSummary.Of([.. _asking.Result.OfType<TransfersResponse>()]);
         _asking = Ask();
         return _latest;
     }
 
-    private async Task<JsonElement?[]> Ask()
+    private async Task<TransfersResponse?[]> Ask()
     {
         var nodes = await cluster.Covered(cancelled);
-        return await Task.WhenAll(nodes.Select(node => cluster.Ask(node, HttpMethod.Get, Path, cancelled)));
+        return await Task.WhenAll(nodes.Select(node => cluster.Ask<TransfersResponse>(node, HttpMethod.Get, Path, cancelled)));
     }
 }

@@ -1,5 +1,5 @@
 using KvStore.Cli.LocalCluster;
-using KvStore.Cli.Output;
+using KvStore.Http.Contracts.Status;
 
 namespace KvStore.Cli.Nodes;
 
@@ -44,8 +44,8 @@ internal static class TwinNodes
         {
             var keys = directory.KeysOf(layout) with { Addressee = new Addressee { Node = node.Id } };
             using var endpoint = new NodeHttpClient($"127.0.0.1:{node.HttpPort}", keys);
-            var status = await endpoint.TryGet(NodeHttpClient.StatusPath, Glance, cancelled);
-            return status?.Text("directory") ?? "";
+            var status = await endpoint.TryGet<NodeStatus>(NodeHttpClient.StatusPath, Glance, cancelled);
+            return status?.Directory ?? "";
         }
         catch (CliException)
         {

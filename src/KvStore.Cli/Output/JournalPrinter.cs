@@ -1,21 +1,21 @@
-using System.Text;
 using System.Text.Json;
+using KvStore.Http.Contracts;
+using KvStore.Http.Contracts.Journals;
 
 namespace KvStore.Cli.Output;
 
 /// <summary>
 /// Prints the pages of a journal's list: as a table if there is one page, and otherwise line by line. Not thread-safe.
-/// <para>Invariant: no stored control character is printed. The node has escaped those in JSON payloads.</para>
 /// </summary>
-internal sealed class JournalPrinter(string[] columns, bool asJson)
+internal sealed class JournalPrinter<TRow>(OutputColumn<TRow>[] columns, bool asJson)
 {
-    private const string Payload = "payload";
+    private static readonly string Payload = ApiJson.NameOf(nameof(ShownRecord.Payload));
 
     private bool _hasBegun;
 
-    public void Write(List<JsonElement> rows, bool isLast)
+    public void Write(IReadOnlyList<TRow> rows, bool isLast)
     {
-        var titles = Array.ConvertAll(columns, column => column.Replace('_', ' '));
+        var titles = Array.ConvertAll(columns, column => column.Title);
         if (asJson) Console.Write(string.Concat(rows.Select(JsonOf)));
         else if (isLast && !_hasBegun)
         {
@@ -32,24 +32,13 @@ internal sealed class JournalPrinter(string[] columns, bool asJson)
     }
 
     /// <summary>A JSON payload is copied as text, which keeps its numbers and escapes.</summary>
-    private static string JsonOf(JsonElement row)
+    private static string JsonOf(TRow row)
     {
-        var fields = row.EnumerateObject().Select(field => $",\"{field.Name}\":" + (field.Name == Payload && HasJson(row)
-            ? row.Text(Payload)
-            : JsonSerializer.Serialize(field.Value, Json.Readable)));
+        var payload = row is ShownRecord { Format: "json" } record ? record.Payload : null;
+        var fields = Json.AsInApi(row).EnumerateObject().Select(field => $",\"{field.Name}\":"
+            + (field.Name == Payload && payload is not null ? payload : JsonSerializer.Serialize(field.Value, Json.Readable)));
         return $"{{\"schema\":1{string.Concat(fields)}}}{Environment.NewLine}";
     }
 
-    private static bool HasJson(JsonElement row) => row.Text("format") == "json";
-
-    private static string Escaped(string text) => TerminalEscaping.Cell(Encoding.UTF8.GetBytes(text));
-
-    private string[] CellsOf(JsonElement row) => Array.ConvertAll(columns, column => column switch
-    {
-        Payload when HasJson(row) => row.Text(Payload),
-        Payload => (row.Text("format") == "base64" ? "base64:" : "") + Escaped(row.Text(Payload)) + (row.Is("cut") ? "..." : ""),
-        "tags" => Escaped(string.Join(',', row.Items(column))),
-        "purging" => row.Is(column) ? "unfinished" : "",
-        _ => Escaped(row.Text(column)),
-    });
+    private string[] CellsOf(TRow row) => Array.ConvertAll(columns, column => column.CellOf(row));
 }

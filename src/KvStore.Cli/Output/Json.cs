@@ -1,9 +1,12 @@
+using System.Diagnostics.CodeAnalysis;
 using System.Text.Encodings.Web;
 using System.Text.Json;
+using System.Text.Json.Nodes;
+using KvStore.Http.Contracts;
 
 namespace KvStore.Cli.Output;
 
-/// <summary>Writes one JSON value per line, and reads properties of JSON responses.</summary>
+/// <summary>Writes one JSON value per line.</summary>
 internal static class Json
 {
     public static readonly JsonSerializerOptions Readable = new() { Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping };
@@ -15,24 +18,10 @@ internal static class Json
     /// <summary>Returns the <c>outcome</c> of a command that has run to its end.</summary>
     public static string OutcomeOf(bool isComplete) => isComplete ? "done" : "incomplete";
 
-    /// <summary>Returns a property as display text, or an empty string if it is missing.</summary>
-    public static string Text(this JsonElement element, string name) =>
-        element.TryGetProperty(name, out var value) && value.ValueKind != JsonValueKind.Null
-            ? value.ValueKind switch
-            {
-                JsonValueKind.True => "yes",
-                JsonValueKind.False => "no",
-                JsonValueKind.Array => string.Join(' ', value.EnumerateArray()),
-                _ => value.ToString(),
-            }
-            : "";
+    /// <summary>Returns a response as its node has written it, whatever the node's release.</summary>
+    [return: NotNullIfNotNull(nameof(response))]
+    public static JsonNode? AsReceived(ApiResponse? response) => response is null ? null : JsonNode.Parse(response.ReceivedJson!);
 
-    public static int Number(this JsonElement element, string name) =>
-        element.TryGetProperty(name, out var value) && value.TryGetInt32(out var number) ? number : 0;
-
-    public static bool Is(this JsonElement element, string name) =>
-        element.TryGetProperty(name, out var value) && value.ValueKind == JsonValueKind.True;
-
-    public static IEnumerable<JsonElement> Items(this JsonElement element, string name) =>
-        element.TryGetProperty(name, out var value) && value.ValueKind == JsonValueKind.Array ? value.EnumerateArray() : [];
+    /// <summary>Returns a part of a response with the API's field names.</summary>
+    public static JsonElement AsInApi<T>(T part) => JsonSerializer.SerializeToElement(part, ApiJson.Options);
 }

@@ -33,6 +33,16 @@ internal sealed class TextTable(params string[] columns)
 
     public void Add(params string[] cells) => _rows.Add(cells);
 
+    public void AddValues(params object?[] values) => _rows.Add(Array.ConvertAll(values, CellOf));
+
+    /// <summary>Returns the text of a number, a flag, a string or a list of strings. That of null is empty.</summary>
+    public static string CellOf(object? value) => value switch
+    {
+        bool flag => flag ? "yes" : "no",
+        IEnumerable<string> items => string.Join(' ', items),
+        _ => $"{value}",
+    };
+
     public void Write(TextWriter output)
     {
         if (Console.IsOutputRedirected)

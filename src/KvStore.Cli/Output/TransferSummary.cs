@@ -1,4 +1,4 @@
-using System.Text.Json;
+using KvStore.Http.Contracts.Membership;
 
 namespace KvStore.Cli.Output;
 
@@ -11,23 +11,23 @@ internal readonly record struct TransferSummary(long Bytes, long Rate, long? Rem
     private const int Minute = 60, Hour = 60 * Minute;
 
     /// <param name="answers">Answers to <c>/v1/ring/transfers</c>.</param>
-    public static TransferSummary Of(IReadOnlyList<JsonElement> answers)
+    public static TransferSummary Of(IReadOnlyList<TransfersResponse> answers)
     {
-        // Both ends count each byte, but only some of the nodes may have been asked.
-        var direction = Total("received_bytes") >= Total("sent_bytes") ? "received" : "sent";
-
         // A node counts only its own images as partial progress, so the busiest one knows most.
-        var remaining = answers.OrderByDescending(answer => FigureOf(answer, "received_bytes") + FigureOf(answer, "sent_bytes"))
-            .Select(answer => FigureOf(answer, "remaining_seconds")).FirstOrDefault(seconds => seconds is not null);
-        return new TransferSummary(Total($"{direction}_bytes"), Total($"{direction}_bytes_per_second"), remaining);
+        var remaining = answers.OrderByDescending(answer => answer.ReceivedBytes + answer.SentBytes)
+            .Select(answer => answer.RemainingSeconds).FirstOrDefault(seconds => seconds is not null);
 
-        long Total(string name) => answers.Sum(answer => FigureOf(answer, name) ?? 0);
+        // Both ends count each byte, but only some of the nodes may have been asked.
+        var received = answers.Sum(answer => answer.ReceivedBytes);
+        var sent = answers.Sum(answer => answer.SentBytes);
+        return received >= sent
+            ? new TransferSummary(received, answers.Sum(answer => answer.ReceivedBytesPerSecond), remaining)
+            : new TransferSummary(sent, answers.Sum(answer => answer.SentBytesPerSecond), remaining);
     }
 
     /// <summary>Returns the progress of one element of an answer's <c>images</c>.</summary>
-    public static string BytesOf(JsonElement image) => FigureOf(image, "total_bytes") is long total and > 0
-        ? $"{ByteSize.Text(FigureOf(image, "bytes") ?? 0)} of {ByteSize.Text(total)}"
-        : "being prepared";
+    public static string BytesOf(TransfersResponse.Image image) =>
+        image.TotalBytes > 0 ? $"{ByteSize.Text(image.Bytes)} of {ByteSize.Text(image.TotalBytes)}" : "being prepared";
 
     /// <summary>Returns what is known, to be appended to a line. Small partitions move without an image or its bytes.</summary>
     public string Suffix()
@@ -35,9 +35,6 @@ internal readonly record struct TransferSummary(long Bytes, long Rate, long? Rem
         var bytes = Bytes > 0 ? $"; {ByteSize.Text(Bytes)} at {ByteSize.Text(Rate)}/s" : "";
         return RemainingSeconds is long seconds and > 0 ? $"{bytes}; about {TimeOf(seconds)} left" : bytes;
     }
-
-    private static long? FigureOf(JsonElement answer, string name) =>
-        answer.TryGetProperty(name, out var value) && value.ValueKind == JsonValueKind.Number ? value.GetInt64() : null;
 
     private static string TimeOf(long seconds) => seconds switch
     {

@@ -3,6 +3,7 @@ using System.Globalization;
 using System.Net;
 using KvStore.Cli.LocalCluster;
 using KvStore.Cli.Nodes;
+using KvStore.Cli.Output;
 using Petabridge.Cmd.Protocol;
 
 namespace KvStore.Cli.Shell;
@@ -93,7 +94,7 @@ internal static class ConsoleCommand
         using var endpoint = new NodeHttpClient($"127.0.0.1:{node.HttpPort}", keys);
         try
         {
-            await endpoint.Get(NodeHttpClient.StatusPath, cancelled);
+            await endpoint.GetStatus(cancelled);
             return true;
         }
         catch (CliException problem)

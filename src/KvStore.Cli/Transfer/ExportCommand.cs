@@ -6,6 +6,7 @@ using KvStore.Cli.Output;
 using KvStore.Core.Accounts;
 using KvStore.Core.Buckets;
 using KvStore.Core.Identity;
+using KvStore.Http.Contracts.Buckets;
 using KvStore.Transfer;
 using KvStore.Transfer.Formats;
 using KvStore.Transfer.Keys;
@@ -227,9 +228,8 @@ internal sealed class ExportCommand
     private static async Task<HashSet<BucketName>> EmptyDatabases(VerbContext context)
     {
         using var endpoint = (await context.Cluster.AnyNode(context.Cancelled)).Endpoint;
-        var databases = (await endpoint.Get("/v1/buckets", context.Cancelled)).Items("databases");
-        return [.. databases.Where(database => database.Is("empty"))
-            .Select(database => BucketName.Create(database.Text("name")))];
+        var databases = (await endpoint.Get<BucketsResponse>("/v1/buckets", context.Cancelled)).Databases;
+        return [.. databases.Where(database => database.Empty).Select(database => BucketName.Create(database.Name))];
     }
 
     private static void Report(VerbContext context, string path, ExportPosition end, bool isComplete, double seconds)

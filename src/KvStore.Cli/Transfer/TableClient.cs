@@ -1,7 +1,8 @@
 using System.Text.Json;
 using KvStore.Cli.Nodes;
-using KvStore.Cli.Output;
 using KvStore.Core.RollingUpgrade;
+using KvStore.Http.Contracts;
+using KvStore.Http.Contracts.Tables;
 using KvStore.Transfer;
 using KvStore.Transfer.Tables;
 
@@ -10,7 +11,7 @@ namespace KvStore.Cli.Transfer;
 /// <summary>Uses a cluster's tables through the HTTP API, which is open even if the DynamoDB port is not. Thread-safe.</summary>
 internal sealed class TableClient(FailoverClient nodes, CancellationToken cancelled) : ITableStore, IDisposable
 {
-    public string Cluster => nodes.Status.Text("cluster");
+    public string Cluster => nodes.Status.Cluster;
 
     public static async Task<TableClient> Open(VerbContext context, TimeSpan timeout) =>
         new(await FailoverClient.Open(context.Cluster, timeout, context.Cancelled), context.Cancelled);
@@ -25,29 +26,30 @@ internal sealed class TableClient(FailoverClient nodes, CancellationToken cancel
         var after = "";
         do
         {
-            var page = await Send(HttpMethod.Get, $"?after={after}");
-            names.AddRange(page.Items("tables").Select(name => name.GetString()!));
-            after = page.Text("next");
+            var page = await Send<TableNamesResponse>(HttpMethod.Get, $"?after={after}");
+            names.AddRange(page.Tables);
+            after = page.Next ?? "";
         }
         while (after.Length > 0);
         return names;
     }
 
-    public async Task<JsonElement> Describe(string table) => (await Send(HttpMethod.Get, PathOf(table))).GetProperty("table");
+    public async Task<JsonElement> Describe(string table) => (await Send<TableResponse>(HttpMethod.Get, PathOf(table))).Table;
 
     public Task<JsonElement> Create(string table, JsonElement definition, bool isDryRun) =>
         Put(table, definition, isDryRun ? "?dry_run=true" : "");
 
     public Task<JsonElement> CreateForImport(string table, JsonElement definition) =>
-        Put(table, definition, Version7.HidesUnfinishedTables(nodes.Status.Number("level")) ? "?creating=true" : "");
+        Put(table, definition, Version7.HidesUnfinishedTables(nodes.Status.Level) ? "?creating=true" : "");
 
     public Task Activate(string table) =>
-        Send(HttpMethod.Post, $"{PathOf(table)}/items?activate=true", """{"items":[]}"""u8.ToArray());
+        Send<TableWriteResponse>(HttpMethod.Post, $"{PathOf(table)}/items?activate=true", TableWriteRequest.Encode([]));
 
     public async Task<(List<JsonElement> Items, string Next)> Scan(string table, string after, int limit)
     {
-        var page = await Send(HttpMethod.Get, $"{PathOf(table)}/items?consistent=true&limit={limit}&after={after}");
-        return ([.. page.Items("items")], page.Text("next"));
+        var path = $"{PathOf(table)}/items?consistent=true&limit={limit}&after={after}";
+        var page = await Send<TableItemsResponse<JsonElement>>(HttpMethod.Get, path);
+        return ([.. page.Items], page.Next ?? "");
     }
 
     public async Task<(int Kept, int Equal)> Write(
@@ -55,9 +57,8 @@ internal sealed class TableClient(FailoverClient nodes, CancellationToken cancel
     {
         var path = $"{PathOf(table.Name)}/items?keep_existing={keepsExisting}&allow_unindexed={table.Unindexed > 0}"
             + (isCreating ? "&creating=true" : "");
-        var body = System.Text.Encoding.UTF8.GetBytes($"{{\"items\":[{string.Join(',', items)}]}}");
-        var reply = await Send(HttpMethod.Post, path, body);
-        return (reply.Number("kept"), reply.Number("kept_equal"));
+        var reply = await Send<TableWriteResponse>(HttpMethod.Post, path, TableWriteRequest.Encode(items));
+        return (reply.Kept, reply.KeptEqual ?? 0);
     }
 
     public void Dispose() => nodes.Dispose();
@@ -67,15 +68,16 @@ internal sealed class TableClient(FailoverClient nodes, CancellationToken cancel
     private async Task<JsonElement> Put(string table, JsonElement definition, string query)
     {
         var body = System.Text.Encoding.UTF8.GetBytes(definition.GetRawText());
-        return (await Send(HttpMethod.Put, PathOf(table) + query, body)).GetProperty("table");
+        return (await Send<TableCreationResponse>(HttpMethod.Put, PathOf(table) + query, body)).Table;
     }
 
-    private async Task<JsonElement> Send(HttpMethod method, string path, byte[]? body = null)
+    private async Task<T> Send<T>(HttpMethod method, string path, byte[]? body = null)
+        where T : ApiResponse
     {
         try
         {
             return await nodes.Insist(
-                node => node.Send(method, $"/v1/tables{path}", body is null ? null : new ByteArrayContent(body), cancelled),
+                node => node.Send<T>(method, $"/v1/tables{path}", body is null ? null : new ByteArrayContent(body), cancelled),
                 cancelled);
         }
         catch (CliException problem) when (problem.ExitCode == ExitCode.Failed)

@@ -51,7 +51,7 @@ internal sealed record NodeFacts(Version Release, int ReleaseClusterVersion, str
 
     public int IncompletePartitions { get; init; }
 
-    public int Hints { get; init; }
+    public long Hints { get; init; }
 
     public bool IsDiskFull { get; init; }
 

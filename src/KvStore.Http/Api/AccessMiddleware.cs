@@ -1,4 +1,5 @@
 using KvStore.Core.Accounts;
+using KvStore.Http.Contracts.Outcomes;
 using KvStore.Node.Accounts;
 using KvStore.Ports.Runtime;
 using KvStore.Ports.Web;
@@ -16,8 +17,7 @@ internal sealed class AccessMiddleware(Authenticator accounts, LoginPort port)
     private readonly HttpLogins _logins = new(accounts, port);
     private readonly MinuteCounter _batches = new(ListenerRuntime.Machine.Time);
 
-    public static IResult Denied(string message) =>
-        Results.Json(new { schema = 1, outcome = "refused", message }, statusCode: StatusCodes.Status403Forbidden);
+    public static IResult Denied(string message) => ApiResults.Refused(StatusCodes.Status403Forbidden, message);
 
     /// <summary>Returns the response to a failed login.</summary>
     public static IResult NotLoggedIn(HttpResponse response, LoginResult result, string? advice = null)
@@ -25,9 +25,9 @@ internal sealed class AccessMiddleware(Authenticator accounts, LoginPort port)
         if (result.IsTemporary) response.Headers.RetryAfter = "1";
         else response.Headers.WWWAuthenticate = BasicCredentials.Challenge;
         var login = result.Failure.ToString().ToLowerInvariant();
-        return Results.Json(
-            new { schema = 1, outcome = "refused", message = result.Message, login, advice },
-            statusCode: result.Failure switch
+        return ApiResults.Of(
+            new LoginErrorResponse("refused", result.Message, login, advice),
+            result.Failure switch
             {
                 LoginFailure.Throttled => StatusCodes.Status429TooManyRequests,
                 LoginFailure.Unconfirmed => StatusCodes.Status503ServiceUnavailable,

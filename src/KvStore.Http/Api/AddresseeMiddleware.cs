@@ -1,4 +1,6 @@
 using KvStore.Core.Identity;
+using KvStore.Http.Contracts;
+using KvStore.Http.Contracts.Outcomes;
 using KvStore.Wire;
 using Microsoft.AspNetCore.Http;
 
@@ -33,6 +35,6 @@ internal sealed class AddresseeMiddleware(ClusterId cluster, NodeId node)
         context.Response.StatusCode = StatusCodes.Status421MisdirectedRequest;
         var message = $"The request has reached {reached}. Nothing was changed. Check that the intended node runs, "
             + "and that its address, or its kv-store.listeners.http.public-address, leads to it.";
-        return context.Response.WriteAsJsonAsync(new { schema = 1, outcome = "refused", message });
+        return context.Response.WriteAsJsonAsync(ErrorResponse.Refused(message), ApiJson.Options);
     }
 }

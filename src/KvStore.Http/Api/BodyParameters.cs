@@ -1,6 +1,8 @@
 using System.Globalization;
 using System.Text;
 using System.Text.Json;
+using KvStore.Http.Contracts;
+using KvStore.Http.Contracts.Outcomes;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Http.Features;
 
@@ -99,13 +101,8 @@ internal static class BodyParameters
     private static Task Refuse(HttpContext context, int status, string what)
     {
         context.Response.StatusCode = status;
-        return context.Response.WriteAsJsonAsync(new
-        {
-            schema = 1,
-            outcome = "refused",
-            message = $"{what} Nothing was changed. Put the parameters into the URL, as ?name=value.",
-            epoch = "",
-        });
+        var message = $"{what} Nothing was changed. Put the parameters into the URL, as ?name=value.";
+        return context.Response.WriteAsJsonAsync(ErrorResponse.Refused(message).WithEmptyEpoch(), ApiJson.Options);
     }
 
     private sealed record NullNames(string[] Names);

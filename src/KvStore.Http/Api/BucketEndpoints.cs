@@ -2,6 +2,8 @@ using KvStore.Core.Accounts;
 using KvStore.Core.Buckets;
 using KvStore.Core.Identity;
 using KvStore.Core.Placement;
+using KvStore.Http.Contracts.Buckets;
+using KvStore.Http.Contracts.Outcomes;
 using KvStore.Node;
 using KvStore.Node.Counting;
 using KvStore.Node.RingOwner;
@@ -35,18 +37,18 @@ internal static class BucketEndpoints
             null or "true" => await List(node.Ring, RequestAccess.Of(request).Login.Rights, counting.Value),
             "false" => List(node.Ring, RequestAccess.Of(request).Login.Rights),
             _ => RingEndpoints.Malformed("counts is true or false. Nothing was changed."),
-        }).Needs(RouteRule.Read);
+        }).Needs(RouteRule.Read).Returns<BucketsResponse>();
         routes.MapPut("/v1/buckets/{name}", (string name, HttpRequest request) =>
             Change(node, request, BucketRequest.Put(name, QueryOf(request), node.Ring)))
             .Needs(RouteRule.Change(
                 "bucket put", "name", "policy", "placement", "n", "r", "w", "pr", "pw", "dw", "sloppy", "ttl", "max_bytes",
-                "when_full", "evict_by", "split_brain_protection").CheckingParameters());
+                "when_full", "evict_by", "split_brain_protection").CheckingParameters()).Returns<ChangeResponse>();
         routes.MapPost("/v1/buckets/{name}/empty", (string name, HttpRequest request) =>
             Change(node, request, BucketRequest.Empty(name, QueryOf(request))))
-            .Needs(RouteRule.Change("bucket empty", "name", "placement").CheckingParameters());
+            .Needs(RouteRule.Change("bucket empty", "name", "placement").CheckingParameters()).Returns<ChangeResponse>();
         routes.MapDelete("/v1/buckets/{name}", (string name, HttpRequest request) =>
             Change(node, request, BucketRequest.Of(name, bucket => new BucketChange.Drop(bucket))))
-            .Needs(RouteRule.Change("bucket drop", "name"));
+            .Needs(RouteRule.Change("bucket drop", "name")).Returns<ChangeResponse>();
     }
 
     /// <summary>Lists the buckets that the rights can read, and counts those of which they can read every key.</summary>
@@ -81,43 +83,39 @@ internal static class BucketEndpoints
 
     internal static bool MayRead(this Rights rights, BucketName bucket) => rights.Allows(Access.InBucket(Role.Read, bucket));
 
-    private static IResult List(Ring ring, Rights rights, Dictionary<BucketName, KeysCounted?>? counts = null) => Results.Json(new
+    private static IResult List(Ring ring, Rights rights, Dictionary<BucketName, KeysCounted?>? counts = null)
     {
-        schema = 1,
-        epoch = ring.Epoch.ToString(),
-        buckets = Shown(ring.Buckets, counts).Where(bucket => rights.MayRead(bucket.Name)).Select(bucket => new
-        {
-            name = bucket.Name.Value,
-            policy = PolicyNames.Of(bucket.Policy),
-            placement = PlacementNames.Of(bucket.Placement),
-            created = bucket.CreatedAt.ToString(),
-            n = bucket.Quorum.N,
-            r = bucket.Quorum.R,
-            w = bucket.Quorum.W,
-            pr = bucket.Quorum.PR,
-            pw = bucket.Quorum.PW,
-            dw = bucket.Quorum.DW,
-            sloppy = bucket.Quorum.Sloppy,
-            ttl_seconds = bucket.DefaultTtl?.TotalSeconds,
-            keys = counts?.GetValueOrDefault(bucket.Name)?.Sum.Keys,
-            bytes = counts?.GetValueOrDefault(bucket.Name) is { } count ? count.Sum.Bytes + count.Rows.Bytes : default(long?),
-            items = counts?.GetValueOrDefault(bucket.Name)?.Rows.IfComplete()?.Items,
-            events = counts?.GetValueOrDefault(bucket.Name)?.Rows.IfComplete()?.Events,
-            snapshots = counts?.GetValueOrDefault(bucket.Name)?.Rows.IfComplete()?.Snapshots,
-            max_bytes = bucket.MaxBytes > 0 ? bucket.MaxBytes : default(long?),
-            when_full = bucket.HasSizeSettings ? WhenFullNames.Of(bucket.WhenFull) : null,
-            split_brain_protection = bucket.IsStrong || bucket.SplitBrainProtection,
-            evict_by = bucket.WhenFull == WhenFull.Refuse ? null : EvictionOrderNames.Of(bucket.EvictBy),
-        }),
-        databases = ring.Buckets.Implicit.Where(database => rights.MayRead(database.Name)).Select(
-            database => new { name = database.Name.Value, empty = counts?.ContainsKey(database.Name) == false }),
-        dropped = ring.Buckets.Dropped.Where(bucket => rights.MayRead(bucket.Name)).Select(bucket => new
-        {
-            name = bucket.Name.Value,
-            created = bucket.CreatedAt.ToString(),
-            dropped = bucket.DroppedAt.ToString(),
-        }),
-    });
+        var buckets = Shown(ring.Buckets, counts).Where(bucket => rights.MayRead(bucket.Name))
+            .Select(bucket => Describe(bucket, counts?.GetValueOrDefault(bucket.Name)));
+        var databases = ring.Buckets.Implicit.Where(database => rights.MayRead(database.Name))
+            .Select(database => new BucketsResponse.Database(database.Name.Value, counts?.ContainsKey(database.Name) == false));
+        var dropped = ring.Buckets.Dropped.Where(bucket => rights.MayRead(bucket.Name)).Select(bucket =>
+            new BucketsResponse.DroppedBucket(bucket.Name.Value, bucket.CreatedAt.ToString(), bucket.DroppedAt.ToString()));
+        return ApiResults.Of(new BucketsResponse(ring.Epoch.ToString(), [.. buckets], [.. databases], [.. dropped]));
+    }
+
+    private static BucketsResponse.Bucket Describe(BucketDefinition bucket, KeysCounted? count) => new(
+        Name: bucket.Name.Value,
+        Policy: PolicyNames.Of(bucket.Policy),
+        Placement: PlacementNames.Of(bucket.Placement),
+        Created: bucket.CreatedAt.ToString(),
+        N: bucket.Quorum.N,
+        R: bucket.Quorum.R,
+        W: bucket.Quorum.W,
+        Pr: bucket.Quorum.PR,
+        Pw: bucket.Quorum.PW,
+        Dw: bucket.Quorum.DW,
+        Sloppy: bucket.Quorum.Sloppy,
+        TtlSeconds: bucket.DefaultTtl?.TotalSeconds,
+        Keys: count?.Sum.Keys,
+        Bytes: count?.Sum.Bytes + count?.Rows.Bytes,
+        Items: count?.Rows.IfComplete()?.Items,
+        Events: count?.Rows.IfComplete()?.Events,
+        Snapshots: count?.Rows.IfComplete()?.Snapshots,
+        MaxBytes: bucket.MaxBytes > 0 ? bucket.MaxBytes : null,
+        WhenFull: bucket.HasSizeSettings ? WhenFullNames.Of(bucket.WhenFull) : null,
+        SplitBrainProtection: bucket.IsStrong || bucket.SplitBrainProtection,
+        EvictBy: bucket.WhenFull == WhenFull.Refuse ? null : EvictionOrderNames.Of(bucket.EvictBy));
 
     private static IEnumerable<BucketDefinition> Shown(BucketCatalogue buckets, Dictionary<BucketName, KeysCounted?>? counts) =>
         buckets.Definitions.Concat(buckets.Implicit.Where(database => counts?.GetValueOrDefault(database.Name)?.Sum.Keys > 0));

@@ -1,6 +1,8 @@
 using KvStore.Backups.Continuous;
 using KvStore.Backups.Full;
 using KvStore.Core.Placement;
+using KvStore.Http.Contracts.Backups;
+using KvStore.Http.Contracts.Outcomes;
 using KvStore.Node.Disk;
 using KvStore.Ports.Runtime;
 using KvStore.Storage;
@@ -34,17 +36,12 @@ internal sealed class CheckpointEndpoints
     {
         var listener = new CheckpointEndpoints(checkpoints);
         LogEndpoints.Map(routes, listener);
-        routes.MapRead("/v1/checkpoints", () => Results.Json(new
-        {
-            schema = 1,
-            checkpoints = (checkpoints?.All ?? []).Select(held =>
-                new { id = held.Checkpoint.Id, holder = held.Holder, bytes = held.Checkpoint.Files.Sum(file => file.Bytes) }),
-        })).Needs(RouteRule.Admin);
+        routes.MapRead("/v1/checkpoints", () => List(checkpoints)).Needs(RouteRule.Admin).Returns<CheckpointListResponse>();
         routes.MapPost("/v1/checkpoints", (string holder, bool? onlyForHints, string? log, int? maxClusterVersion) =>
             listener.AtDisk(all => Take(all, holder, onlyForHints ?? false, log, maxClusterVersion)))
-            .Needs(RouteRule.Change("checkpoint create", "holder", "onlyForHints", "log"));
-        routes.MapPost("/v1/checkpoints/{id}/renew", (string id) => checkpoints?.Renew(id) is null ? Gone() : Done())
-            .Needs(RouteRule.Admin);
+            .Needs(RouteRule.Change("checkpoint create", "holder", "onlyForHints", "log")).Returns<CheckpointResponse>();
+        routes.MapPost("/v1/checkpoints/{id}/renew", (string id) => checkpoints?.Renew(id) is null ? Gone() : ApiResults.Done())
+            .Needs(RouteRule.Admin).Returns<DoneResponse>();
         routes.MapRead("/v1/checkpoints/{id}/files/{name}", async (HttpRequest request, string id, string name) =>
         {
             if (pace is not null && request.GetTypedHeaders().Range?.Ranges.FirstOrDefault() is { From: { } from, To: { } to })
@@ -52,20 +49,27 @@ internal sealed class CheckpointEndpoints
                     pace.Take(PacedWork.Backup, Math.Clamp(to - from, 0, int.MaxValue)));
             return await listener.AtDisk(all =>
                 all.PathOf(id, name) is { } path ? Results.File(OpenShared(path), enableRangeProcessing: true) : Gone());
-        }).Needs(RouteRule.Admin);
+        }).Needs(RouteRule.Admin).Returns(ResponseShape.Bytes);
         routes.MapRead("/v1/checkpoints/{id}/checksums/{name}", (string id, string name) => listener.AtDisk(all =>
             all.PathOf(id, name) is { } path
-                ? Results.Json(new { schema = 1, sha256 = Checksum.Of(RealFileSystem.Instance, path, Yield) })
-                : Gone())).Needs(RouteRule.Admin);
+                ? ApiResults.Of(new ChecksumResponse(Checksum.Of(RealFileSystem.Instance, path, Yield)))
+                : Gone())).Needs(RouteRule.Admin).Returns<ChecksumResponse>();
         routes.MapDelete("/v1/checkpoints/{id}", (string id) => listener.AtDisk(all =>
         {
             all.Drop(id);
-            return Done();
-        })).Needs(RouteRule.Change("checkpoint drop", "id"));
+            return ApiResults.Done();
+        })).Needs(RouteRule.Change("checkpoint drop", "id")).Returns<DoneResponse>();
 
 #pragma warning disable RS0030 // Paces the thread that reads the files.
         void Yield(int bytes) => Thread.Sleep(pace?.Take(PacedWork.Backup, bytes / ChecksumsPerCopy) ?? TimeSpan.Zero);
 #pragma warning restore RS0030
+    }
+
+    private static IResult List(NodeCheckpoints? checkpoints)
+    {
+        var entries = (checkpoints?.All ?? []).Select(held =>
+            new CheckpointListResponse.Entry(held.Checkpoint.Id, held.Holder, held.Checkpoint.Files.Sum(file => file.Bytes)));
+        return ApiResults.Of(new CheckpointListResponse([.. entries]));
     }
 
     private static IResult Take(NodeCheckpoints all, string holder, bool onlyForHints, string? log, int? maxClusterVersion)
@@ -80,20 +84,20 @@ internal sealed class CheckpointEndpoints
         // A kv that follows without stating its version is too old, and is refused. Other programs need not state one.
         var isFollowerOfKv = use == LogUse.Follow && holder.StartsWith(FollowOptions.ReaderPrefix, StringComparison.Ordinal);
         all.RequireReadableBy(maxClusterVersion ?? (isFollowerOfKv ? ClusterVersion.First : ClusterVersion.Most));
-        return Results.Json(new { schema = 1, checkpoint = all.Take(holder, onlyForHints, use) }, BackupJson.Options);
+        return ApiResults.Of(new CheckpointResponse(all.Take(holder, onlyForHints, use)));
     }
 
     /// <summary>Runs the work on a dedicated thread, because socket and actor threads must not block on the disk.</summary>
     public async Task<IResult> AtDisk(Func<NodeCheckpoints, IResult> work)
     {
         if (_checkpoints is null)
-            return Refused(
+            return ApiResults.Refused(
                 StatusCodes.Status409Conflict,
                 "This node keeps its data in memory, and has no files to copy. Nothing was changed. Use kv export.");
         try
         {
             return Interlocked.Increment(ref _atWork) > MaxAtWork
-                ? Refused(
+                ? ApiResults.Refused(
                     StatusCodes.Status503ServiceUnavailable,
                     "Too many checkpoint requests are in progress. Nothing was changed. Try again.")
                 : await Task.Factory.StartNew(
@@ -101,11 +105,11 @@ internal sealed class CheckpointEndpoints
         }
         catch (BackupException refused)
         {
-            return Refused(StatusCodes.Status409Conflict, refused.Message);
+            return ApiResults.Refused(StatusCodes.Status409Conflict, refused.Message);
         }
         catch (Exception problem) when (problem is StorageException or IOException or UnauthorizedAccessException)
         {
-            return Refused(
+            return ApiResults.Refused(
                 StatusCodes.Status500InternalServerError,
                 $"{problem.Message.TrimEnd('.')}. No data was changed. Check this node's disk.");
         }
@@ -119,12 +123,7 @@ internal sealed class CheckpointEndpoints
     private static FileStream OpenShared(string path) =>
         new(path, FileMode.Open, FileAccess.Read, FileShare.ReadWrite | FileShare.Delete);
 
-    public static IResult Done() => Results.Json(new { schema = 1, outcome = "done" });
-
-    private static IResult Gone() => Refused(
+    private static IResult Gone() => ApiResults.Refused(
         StatusCodes.Status404NotFound,
         "There is no such checkpoint or file: the node may have restarted. Nothing was changed. Begin the backup again.");
-
-    public static IResult Refused(int status, string why) =>
-        Results.Json(new { schema = 1, outcome = "refused", message = why }, statusCode: status);
 }

@@ -1,4 +1,6 @@
 using System.Text.RegularExpressions;
+using KvStore.Http.Contracts;
+using KvStore.Http.Contracts.Outcomes;
 using KvStore.Ports;
 using Microsoft.AspNetCore.Http;
 
@@ -29,13 +31,8 @@ internal static partial class ErrorResponses
             StatusCodes.Status405MethodNotAllowed => $"This path accepts {response.Headers.Allow}, not {context.Request.Method}.",
             _ => wrong.Length > 0 ? wrong : "The request cannot be read.",
         };
-        await response.WriteAsJsonAsync(new
-        {
-            schema = 1,
-            outcome = "refused",
-            message = $"{what} Nothing was changed. docs/reference/http-api.md lists all requests.",
-            epoch = "",
-        });
+        var message = $"{what} Nothing was changed. docs/reference/http-api.md lists all requests.";
+        await response.WriteAsJsonAsync(ErrorResponse.Refused(message).WithEmptyEpoch(), ApiJson.Options);
     }
 
     [GeneratedRegex("\"\\S+ (\\w+)\"")]

@@ -1,5 +1,7 @@
 using KvStore.DynamoDb.Server;
 using KvStore.DynamoDb.Server.Protocol;
+using KvStore.Http.Contracts;
+using KvStore.Http.Contracts.Outcomes;
 using KvStore.Node.Actors;
 using KvStore.Transport.Connections;
 using Microsoft.AspNetCore.Http;
@@ -37,6 +39,6 @@ internal static class FailureMiddleware
         response.StatusCode = StatusCodes.Status500InternalServerError;
         response.Headers.Connection = "close";
         if (isDynamoDb) ReplyWriter.Write(response, response.StatusCode, DynamoDbReply);
-        else await response.WriteAsJsonAsync(new { schema = 1, outcome = "unknown", message = Message, epoch = "" });
+        else await response.WriteAsJsonAsync(ErrorResponse.Unknown(Message).WithEmptyEpoch(), ApiJson.Options);
     }
 }

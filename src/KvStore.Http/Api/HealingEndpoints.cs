@@ -1,4 +1,6 @@
 using Akka.Actor;
+using KvStore.Http.Contracts.Maintenance;
+using KvStore.Http.Contracts.Status;
 using KvStore.Node;
 using KvStore.Node.AntiEntropy;
 using KvStore.Node.Hints;
@@ -14,11 +16,11 @@ internal static class HealingEndpoints
 {
     public static void Map(IEndpointRouteBuilder routes, KvNode node)
     {
-        routes.MapRead("/v1/hints", () => Hints(node)).Needs(RouteRule.Read);
-        routes.MapRead("/v1/anti-entropy", () => AntiEntropy(node)).Needs(RouteRule.Read);
+        routes.MapRead("/v1/hints", () => Hints(node)).Needs(RouteRule.Read).Returns<HintsResponse>();
+        routes.MapRead("/v1/anti-entropy", () => AntiEntropy(node)).Needs(RouteRule.Read).Returns<AntiEntropyResponse>();
         routes.MapPost("/v1/repair", (bool? scrub, bool? acceptRisk) => Repair(node, scrub ?? false, acceptRisk ?? false))
-            .Needs(RouteRule.Change("repair", "scrub", "acceptRisk"));
-        routes.MapRead("/v1/links", () => Links(node)).Needs(RouteRule.Read);
+            .Needs(RouteRule.Change("repair", "scrub", "acceptRisk")).Returns<RepairResponse>();
+        routes.MapRead("/v1/links", () => Links(node)).Needs(RouteRule.Read).Returns<LinksResponse>();
     }
 
     internal static async Task<IResult> Hints(KvNode node) =>
@@ -32,56 +34,48 @@ internal static class HealingEndpoints
     {
         var begun = await node.AntiEntropy.Ask<AntiEntropyActor.RepairBegun>(
             AntiEntropyActor.Repair.Instance, node.Settings.Timeouts.Request);
-        if (!scrubs && !acceptsRisk) return Results.Json(new { schema = 1, pairs = begun.Pairs });
+        if (!scrubs && !acceptsRisk) return ApiResults.Of(new RepairResponse(begun.Pairs));
         node.Repairs.Start(acceptsRisk);
-        return Results.Json(new { schema = 1, pairs = begun.Pairs, repair = NameOf(RepairProgress.Step.Scrubbing) });
+        return ApiResults.Of(new RepairResponse(begun.Pairs) { Repair = NameOf(RepairProgress.Step.Scrubbing) });
     }
 
-    internal static IResult Links(KvNode node) => Results.Json(new
-    {
-        schema = 1,
-        messages = node.Links.Messages,
-        items = node.Links.Items,
-        expired = node.Links.Expired,
-        refused = node.Links.Refused,
-        lost = node.Links.Lost,
-    });
+    internal static IResult Links(KvNode node) => ApiResults.Of(new LinksResponse(
+        Messages: node.Links.Messages,
+        Items: node.Links.Items,
+        Expired: node.Links.Expired,
+        Refused: node.Links.Refused,
+        Lost: node.Links.Lost));
 
-    private static IResult Shown(HintStatus status) => Results.Json(new
-    {
-        schema = 1,
-        hints = status.Hints,
-        bytes = status.Bytes,
-        delivered = status.Delivered,
-        given_up = status.GivenUp,
-        taking_rate = status.TakingRate,
-        owners = status.ByPrimary.Select(primary => new { node_id = primary.Primary.ToString(), hints = primary.Hints }),
-    });
+    private static IResult Shown(HintStatus status) => ApiResults.Of(new HintsResponse(
+        Hints: status.Hints,
+        Bytes: status.Bytes,
+        Delivered: status.Delivered,
+        GivenUp: status.GivenUp,
+        TakingRate: status.TakingRate,
+        Owners: [.. status.ByPrimary.Select(primary => new HintsResponse.Owner(primary.Primary.ToString(), primary.Hints))]));
 
-    private static IResult Shown(AntiEntropyStatus status, RepairProgress repair, KvNode node) => Results.Json(new
-    {
-        schema = 1,
-        pairs = status.Pairs,
-        equal = status.Equal,
-        differing = status.Differing,
-        failing = status.Failing,
-        done = status.Done,
-        failed = status.Failed,
-        keys_sent = status.KeysSent,
-        keys_received = status.KeysReceived,
-        tombstones = status.Tombstones,
-        reaped = status.Reaped,
-        repair = NameOf(repair.Current),
-        scrubbed_bytes = repair.ScrubbedBytes,
-        remaining_bytes = repair.RemainingBytes,
-        healed = node.Disk.Damage.Healed,
-        damaged = node.Disk.Damage.Blocks,
-        damaged_partitions = node.Ring.Partitions.Count(node.Disk.Damage.Affects),
-        obstacle = node.Disk.Damage.Found.Obstacle,
-        sound_logs = repair.SoundLogs,
-        unverified_logs = repair.UnverifiedLogs,
-        remaining_logs = repair.RemainingLogs,
-    });
+    private static IResult Shown(AntiEntropyStatus status, RepairProgress repair, KvNode node) => ApiResults.Of(
+        new AntiEntropyResponse(
+            Pairs: status.Pairs,
+            Equal: status.Equal,
+            Differing: status.Differing,
+            Failing: status.Failing,
+            Done: status.Done,
+            Failed: status.Failed,
+            KeysSent: status.KeysSent,
+            KeysReceived: status.KeysReceived,
+            Tombstones: status.Tombstones,
+            Reaped: status.Reaped,
+            Repair: NameOf(repair.Current),
+            ScrubbedBytes: repair.ScrubbedBytes,
+            RemainingBytes: repair.RemainingBytes,
+            Healed: node.Disk.Damage.Healed,
+            Damaged: node.Disk.Damage.Blocks,
+            DamagedPartitions: node.Ring.Partitions.Count(node.Disk.Damage.Affects),
+            Obstacle: node.Disk.Damage.Found.Obstacle,
+            SoundLogs: repair.SoundLogs,
+            UnverifiedLogs: repair.UnverifiedLogs,
+            RemainingLogs: repair.RemainingLogs));
 
     private static string NameOf(RepairProgress.Step step) => step.ToString().ToLowerInvariant();
 }

@@ -40,11 +40,14 @@ internal static class IgnoredInput
     }
 
     /// <summary>Returns the parameters that the rule lists, and those that ASP.NET binds to the handler's arguments.</summary>
-    private static List<string> ParametersOf(RouteEndpoint route, RouteRule rule)
+    public static List<string> ParametersOf(RouteEndpoint route, RouteRule rule)
     {
-        var bound = route.Metadata.GetMetadata<MethodInfo>()?.GetParameters().Where(IsBound).Select(one => one.Name!) ?? [];
+        var bound = BoundArgumentsOf(route).Select(argument => argument.Name!);
         return [.. bound.Union(rule.Parameters).Where(name => route.RoutePattern.GetParameter(name) is null)];
     }
+
+    public static IEnumerable<ParameterInfo> BoundArgumentsOf(RouteEndpoint route) =>
+        route.Metadata.GetMetadata<MethodInfo>()?.GetParameters().Where(IsBound) ?? [];
 
     private static bool IsBound(ParameterInfo argument)
     {

@@ -1,4 +1,6 @@
 using System.Text.Json;
+using KvStore.Http.Contracts;
+using KvStore.Http.Contracts.Journals;
 using KvStore.Http.Journals;
 using KvStore.Ports.Keys;
 using KvStore.Ports.Web;
@@ -23,15 +25,18 @@ internal static class JournalEndpoints
         routes.MapChange(
             HttpMethods.Post, $"{Journal}/purge", RouteRule.Change("journal purge", "bucket").Taking("id"),
             request => Answer(
-                request, spaces, (session, query) => new JournalPurge(session).Run(query.Bucket, query.RequiredId)));
+                request, spaces, (session, query) => new JournalPurge(session).Run(query.Bucket, query.RequiredId)))
+            .Returns<PurgeResponse>();
 
-        void MapList(string path, Func<JournalViews, Task<JournalPage>> list) => routes.MapRead(
+        void MapList<TRow>(string path, Func<JournalViews, Task<JournalPage<TRow>>> list) => routes.MapRead(
             path, RouteRule.Read.Taking("id", "tag", "prefix", "limit", "after", "last", "max_bytes", "wait"),
-            request => Answer(request, spaces, (session, query) => list(new JournalViews(session, query))));
+            request => Answer(request, spaces, (session, query) => list(new JournalViews(session, query))))
+            .Returns<JournalPage<TRow>>();
     }
 
     private static async Task<IResult> Answer<T>(
         HttpRequest request, KeySpaces spaces, Func<JournalSession, JournalQuery, Task<T>> run)
+        where T : ApiResponse
     {
         var response = request.HttpContext.Response;
         ValueResponses.Guard(response);
@@ -40,8 +45,8 @@ internal static class JournalEndpoints
             var result = await run(
                 new JournalSession(spaces, RequestAccess.Of(request).Login, request.HttpContext.RequestAborted),
                 new JournalQuery(name => request.RouteValues[name] as string ?? (string?)request.Query[name]));
-            if (result is not JournalPage) return Results.Json(result);
-            var body = JsonSerializer.SerializeToUtf8Bytes(result, JsonSerializerOptions.Web);
+            if (result is PurgeResponse) return ApiResults.Of(result);
+            var body = JsonSerializer.SerializeToUtf8Bytes(result, ApiJson.Escaping);
             var share = spaces.Gateway.Memory.Open();
             response.RegisterForDispose(share);
             return share.TryTake(body.Length) ? Results.Bytes(body, ValueResponses.Json) : ValueResponses.Of(ValueBody.Busy);
@@ -51,9 +56,7 @@ internal static class JournalEndpoints
             return failure.Problem.Code switch
             {
                 JournalException.Missing => ValueResponses.NotFound(failure.Message),
-                "UNKNOWN" => Results.Json(
-                    new { schema = 1, outcome = "unknown", message = failure.Message },
-                    statusCode: StatusCodes.Status503ServiceUnavailable),
+                "UNKNOWN" => ApiResults.Unknown(StatusCodes.Status503ServiceUnavailable, failure.Message),
                 _ => ValueResponses.Of(failure.Problem),
             };
         }

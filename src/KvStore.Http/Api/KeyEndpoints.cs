@@ -9,6 +9,7 @@ using KvStore.Core.Causality;
 using KvStore.Core.Identity;
 using KvStore.Core.Objects;
 using KvStore.Core.Placement;
+using KvStore.Http.Contracts.Keys;
 using KvStore.Node;
 using KvStore.Node.Accounts;
 using KvStore.Node.Coordination;
@@ -34,9 +35,10 @@ internal static class KeyEndpoints
     {
         routes.MapRead("/v1/locate", (HttpRequest request, string? hex, string? bucket) =>
             Locate(node, RequestAccess.Of(request).Login, QueryBytes.Find(request.QueryString, "key"), hex, bucket))
-            .Needs(RouteRule.Read.Taking("key"));
+            .Needs(RouteRule.Read.Taking("key")).Returns<LocateResponse>();
         routes.MapRead("/v1/explain", (HttpRequest request, string? hex, string? bucket) =>
-            Explain(node, QueryBytes.Find(request.QueryString, "key"), hex, bucket)).Needs(RouteRule.Admin.Taking("key"));
+            Explain(node, QueryBytes.Find(request.QueryString, "key"), hex, bucket))
+            .Needs(RouteRule.Admin.Taking("key")).Returns<ExplainResponse>();
     }
 
     internal static IResult Locate(KvNode node, Login login, byte[]? named, string? hex, string? bucketName)
@@ -48,27 +50,23 @@ internal static class KeyEndpoints
         if (!TryRead(ring, named, hex, bucketName, out var key, out var bucket, out var wrong)) return Refused(wrong);
         if (login.Refusal(Access.ToKey(Role.Read, key)) is { } deniedKey) return AccessMiddleware.Denied(deniedKey);
         var preferenceList = ring.PreferenceList(key, ring.CopiesOf(bucket));
-        return Results.Json(new
-        {
-            schema = 1,
-            key = key.Key.ToString(),
-            bucket = bucket.Name.Value,
-            partition = preferenceList.Partition.Value,
-            epoch = preferenceList.Epoch.ToString(),
-            n = preferenceList.N,
-            moving = preferenceList.IsMoving,
-            degraded = preferenceList.IsDegraded,
-            nodes = preferenceList.Primaries.Concat(preferenceList.WriteTargets).Distinct()
-                .Concat(preferenceList.Fallbacks).Select((id, i) => new
-            {
-                position = i + 1,
-                node_id = id.ToString(),
-                address = ring.Member(id)!.Address,
-                rack = ring.Member(id)!.Rack,
-                role = RoleOf(preferenceList, id),
-                reachable = node.IsReachable(id),
-            }),
-        });
+        var ids = preferenceList.Primaries.Concat(preferenceList.WriteTargets).Distinct().Concat(preferenceList.Fallbacks);
+        var nodes = ids.Select((id, i) => new LocateResponse.Node(
+            Position: i + 1,
+            NodeId: id.ToString(),
+            Address: ring.Member(id)!.Address,
+            Rack: ring.Member(id)!.Rack,
+            Role: RoleOf(preferenceList, id),
+            Reachable: node.IsReachable(id)));
+        return ApiResults.Of(new LocateResponse(
+            Key: key.Key.ToString(),
+            Bucket: bucket.Name.Value,
+            Partition: preferenceList.Partition.Value,
+            Epoch: preferenceList.Epoch.ToString(),
+            N: preferenceList.N,
+            Moving: preferenceList.IsMoving,
+            Degraded: preferenceList.IsDegraded,
+            Nodes: [.. nodes]));
     }
 
     internal static async Task<IResult> Explain(KvNode node, byte[]? named, string? hex, string? bucketName)
@@ -85,29 +83,27 @@ internal static class KeyEndpoints
 
     internal static IResult Explanation(
         Ring ring, BucketDefinition bucket, BucketKey key, PreferenceList preferenceList, bool equal,
-        IEnumerable<ExplainedCopy> copies) =>
-        Results.Json(new
-        {
-            schema = 1,
-            key = key.Key.ToString(),
-            bucket = bucket.Name.Value,
-            policy = PolicyNames.Of(bucket.Policy),
-            partition = preferenceList.Partition.Value,
-            epoch = preferenceList.Epoch.ToString(),
-            n = preferenceList.N,
-            r = bucket.IsStrong ? preferenceList.N / 2 + 1 : bucket.Quorum.R,
-            w = bucket.IsStrong ? preferenceList.N / 2 + 1 : bucket.Quorum.W,
-            equal,
-            copies = copies.Select(copy => new
-            {
-                node_id = copy.Node.ToString(),
-                address = ring.Member(copy.Node)!.Address,
-                role = RoleOf(preferenceList, copy.Node),
-                answer = copy.Answer,
-                clock = copy.Clock,
-                versions = copy.Versions,
-            }),
-        });
+        IEnumerable<ExplainedCopy> copies)
+    {
+        var shown = copies.Select(copy => new ExplainResponse.Copy(
+            NodeId: copy.Node.ToString(),
+            Address: ring.Member(copy.Node)!.Address,
+            Role: RoleOf(preferenceList, copy.Node),
+            Answer: copy.Answer,
+            Clock: copy.Clock,
+            Versions: copy.Versions));
+        return ApiResults.Of(new ExplainResponse(
+            Key: key.Key.ToString(),
+            Bucket: bucket.Name.Value,
+            Policy: PolicyNames.Of(bucket.Policy),
+            Partition: preferenceList.Partition.Value,
+            Epoch: preferenceList.Epoch.ToString(),
+            N: preferenceList.N,
+            R: bucket.IsStrong ? preferenceList.N / 2 + 1 : bucket.Quorum.R,
+            W: bucket.IsStrong ? preferenceList.N / 2 + 1 : bucket.Quorum.W,
+            Equal: equal,
+            Copies: [.. shown]));
+    }
 
     /// <summary>Whether all primaries that replied have the same state.</summary>
     private static bool AreEqual(ReplicaCopy[] copies) =>
@@ -115,26 +111,26 @@ internal static class KeyEndpoints
             .Distinct().Count()
         <= 1;
 
-    private static object[] VersionsOf(ReadReply? answer)
+    private static KeyVersion[] VersionsOf(ReadReply? answer)
     {
         if (answer is null) return [];
-        var versions = new List<object>();
+        var versions = new List<KeyVersion>();
         foreach (var version in answer.Set.Siblings)
         {
             var isHead = version.Type != ObjectType.Bytes;
             var cells = answer.Set.Cells;
-            versions.Add(new
+            versions.Add(new KeyVersion
             {
-                dot = version.Dot.ToString(),
-                deleted = version.IsTombstone,
-                type = version.IsTotal ? "total" : isHead ? version.Type.Name() : null,
-                cells = isHead ? cells.CountOf(version.Type) : default(long?),
-                added = version.IsTotal ? version.Added.ToString("+0;-0", CultureInfo.InvariantCulture) : null,
-                bytes = isHead ? cells.Bytes : version.Value.Length,
-                hash = (isHead ? cells.Sum : StableHash.Of(version.Value.Span)).ToString("x16", CultureInfo.InvariantCulture),
-                value = isHead ? null : version.IsTotal ? CountAt(version, answer.Set) : Shown(version),
-                written = Instant(version.Timestamp.Milliseconds),
-                expires = Instant(version.ExpiresAt),
+                Dot = version.Dot.ToString(),
+                Deleted = version.IsTombstone,
+                Type = version.IsTotal ? "total" : isHead ? version.Type.Name() : null,
+                Cells = isHead ? cells.CountOf(version.Type) : default(long?),
+                Added = version.IsTotal ? version.Added.ToString("+0;-0", CultureInfo.InvariantCulture) : null,
+                Bytes = isHead ? cells.Bytes : version.Value.Length,
+                Hash = (isHead ? cells.Sum : StableHash.Of(version.Value.Span)).ToString("x16", CultureInfo.InvariantCulture),
+                Value = isHead ? null : version.IsTotal ? CountAt(version, answer.Set) : Shown(version),
+                Written = Instant(version.Timestamp.Milliseconds),
+                Expires = Instant(version.ExpiresAt),
             });
         }
         return [.. versions];
@@ -221,9 +217,8 @@ internal static class KeyEndpoints
         return wrong is null;
     }
 
-    private static IResult Refused(string why) =>
-        Results.Json(new { schema = 1, outcome = "refused", message = why }, statusCode: StatusCodes.Status400BadRequest);
+    private static IResult Refused(string why) => ApiResults.Refused(StatusCodes.Status400BadRequest, why);
 }
 
 /// <summary>One node's entry in the reply of <c>/v1/explain</c>.</summary>
-internal readonly record struct ExplainedCopy(NodeId Node, string Answer, string Clock, IEnumerable<object> Versions);
+internal readonly record struct ExplainedCopy(NodeId Node, string Answer, string Clock, IReadOnlyList<KeyVersion> Versions);

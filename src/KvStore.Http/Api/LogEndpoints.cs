@@ -1,6 +1,8 @@
 using System.Globalization;
 using KvStore.Backups.Full;
 using KvStore.Data;
+using KvStore.Http.Contracts.Backups;
+using KvStore.Http.Contracts.Outcomes;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Routing;
@@ -16,27 +18,27 @@ internal static class LogEndpoints
     public static void Map(IEndpointRouteBuilder routes, CheckpointEndpoints disk)
     {
         routes.MapRead("/v1/log", (string? node) => At(node, log =>
-            Results.Json(new { schema = 1, position = log.Position(), log.RetainedBytes, log.Readers }, BackupJson.Options)))
-            .Needs(RouteRule.Admin);
+            ApiResults.Of(new LogResponse(log.Position(), log.RetainedBytes, [.. log.Readers]))))
+            .Needs(RouteRule.Admin).Returns<LogResponse>();
         routes.MapPost("/v1/log/seal", (string? node, long stamp) =>
-            At(node, log => Results.Json(new { schema = 1, seal = log.Seal(stamp) }, BackupJson.Options)))
-            .Needs(RouteRule.Admin);
+            At(node, log => ApiResults.Of(new SealResponse(log.Seal(stamp)))))
+            .Needs(RouteRule.Admin).Returns<SealResponse>();
         routes.MapRead(
             "/v1/log/readers/{name}",
             (HttpResponse response, string? node, string name, ulong after, ulong? through, int? maxBytes, long? imageOffset) =>
                 At(node, log =>
                     Send(response, log.Read(name, after, through ?? ulong.MaxValue, maxBytes ?? int.MaxValue, imageOffset))))
-            .Needs(RouteRule.Admin);
+            .Needs(RouteRule.Admin).Returns(ResponseShape.Bytes);
         routes.MapPost(
             "/v1/log/readers/{name}/release",
             (string? node, string name, ulong through, long? restorableFrom, long? restorableThrough) =>
                 At(node, log => Release(log, name, through, restorableFrom, restorableThrough)))
-            .Needs(RouteRule.Admin);
+            .Needs(RouteRule.Admin).Returns<DoneResponse>();
         routes.MapDelete("/v1/log/readers/{name}", (string? node, string name) => At(node, log =>
         {
             log.Drop(name);
-            return CheckpointEndpoints.Done();
-        })).Needs(RouteRule.Change("log reader drop", "name"));
+            return ApiResults.Done();
+        })).Needs(RouteRule.Change("log reader drop", "name")).Returns<DoneResponse>();
 
         // Behind a load balancer, a backup would otherwise mix the logs of several nodes.
         Task<IResult> At(string? node, Func<NodeLog, IResult> work) => disk.AtDisk(own =>
@@ -49,7 +51,7 @@ internal static class LogEndpoints
     private static IResult Send(HttpResponse response, LogPiece? piece)
     {
         if (piece is null)
-            return CheckpointEndpoints.Refused(
+            return ApiResults.Refused(
                 StatusCodes.Status410Gone,
                 "This node has not kept that part of its commit log. Nothing was changed. Take a new checkpoint.");
         response.Headers[NodeLog.LastHeader] = piece.Last.ToString(CultureInfo.InvariantCulture);
@@ -61,6 +63,6 @@ internal static class LogEndpoints
         if (CutMark.TimeOf(earliest ?? 0) is null || CutMark.TimeOf(latest ?? 0) is null)
             return RingEndpoints.Malformed("The restorable times must be milliseconds since 1970. Nothing was changed.");
         log.Release(name, through, CutMark.TimeOf(earliest), CutMark.TimeOf(latest));
-        return CheckpointEndpoints.Done();
+        return ApiResults.Done();
     }
 }

@@ -1,5 +1,8 @@
 using KvStore.Core.Membership;
 using KvStore.Core.Placement;
+using KvStore.Http.Contracts.Membership;
+using KvStore.Http.Contracts.Outcomes;
+using KvStore.Http.Contracts.Status;
 using KvStore.Node;
 using KvStore.Node.RingOwner;
 using Microsoft.AspNetCore.Builder;
@@ -18,18 +21,14 @@ internal static class MembershipEndpoints
         routes.MapPost("/v1/ring/membership", (string mode) => mode is "automatic" or "manual"
             ? RingEndpoints.Do(node, new RingCommands.SetMembership(IsAutomatic: mode == "automatic"))
             : Task.FromResult(RingEndpoints.Malformed("mode must be automatic or manual. Nothing was changed.")))
-            .Needs(RouteRule.Change("ring membership", "mode"));
+            .Needs(RouteRule.Change("ring membership", "mode")).Returns<ChangeResponse>();
         routes.MapPost("/v1/ring/departure", () => RingEndpoints.Do(node, new RingCommands.LeaveNow()))
-            .Needs(RouteRule.Change("ring departure"));
-        routes.MapRead("/v1/ring/departure", () => Departure(node)).Needs(RouteRule.Read);
+            .Needs(RouteRule.Change("ring departure")).Returns<ChangeResponse>();
+        routes.MapRead("/v1/ring/departure", () => Departure(node)).Needs(RouteRule.Read).Returns<DepartureResponse>();
     }
 
-    public static IEnumerable<object> WaitsOf(KvNode node) => node.MembershipWaits.Select(wait => new
-    {
-        node_id = wait.Node.ToString(),
-        why = wait.Why,
-        seconds = wait.Remaining is { } remaining ? (long?)Math.Ceiling(remaining.TotalSeconds) : null,
-    });
+    public static IEnumerable<NodeStatus.Wait> WaitsOf(KvNode node) => node.MembershipWaits.Select(wait => new NodeStatus.Wait(
+        wait.Node.ToString(), wait.Why, wait.Remaining is { } remaining ? (long)Math.Ceiling(remaining.TotalSeconds) : null));
 
     /// <summary>Uses no actor, because it must reply after the node has left and stopped.</summary>
     private static async Task<IResult> Departure(KvNode node)
@@ -41,18 +40,15 @@ internal static class MembershipEndpoints
             await Task.WhenAny(node.Stopped, elapsed.Task);
         }
         var ring = node.Ring;
-        return Results.Json(new
-        {
-            schema = 1,
-            state = ring.Member(node.Settings.Id) switch
+        return ApiResults.Of(new DepartureResponse(
+            State: ring.Member(node.Settings.Id) switch
             {
                 null => "left",
                 { Stays: false } => "leaving",
                 _ => ring.IsChanging ? "blocked" : "member",
             },
-            epoch = ring.Epoch.ToString(),
-            remaining = ring.Phases.Count(phase => phase is not (MovePhase.None or MovePhase.Done)),
-            advice = StalledChange.Advice(ring, node.IsReachable, node.GossipedDescriptionOf),
-        });
+            Epoch: ring.Epoch.ToString(),
+            Remaining: ring.Phases.Count(phase => phase is not (MovePhase.None or MovePhase.Done)),
+            Advice: StalledChange.Advice(ring, node.IsReachable, node.GossipedDescriptionOf)));
     }
 }

@@ -7,6 +7,8 @@ using KvStore.Core.SortedRows;
 using KvStore.DynamoDb.Server.Administration;
 using KvStore.DynamoDb.Tables.Errors;
 using KvStore.DynamoDb.Tables.Restoring;
+using KvStore.Http.Contracts.Outcomes;
+using KvStore.Http.Contracts.Restore;
 using KvStore.Node.Tables;
 using KvStore.Ports.Keys;
 using KvStore.Ports.Web;
@@ -35,21 +37,25 @@ internal sealed class RestoreEndpoints(KeySpaces spaces, TableRestore tables)
     {
         var restore = new RestoreEndpoints(spaces, tables);
         routes.MapRead("/v1/restore", (bool? whole, CancellationToken cancelled) => restore.Describe(whole ?? false, cancelled))
-            .Needs(RouteRule.Admin);
+            .Needs(RouteRule.Admin).Returns<RestoreTargetResponse>();
         routes.MapRead(
             "/v1/restore/occupied",
             (string? bucket, string? table, CancellationToken cancelled) => restore.Occupied(bucket, table, cancelled))
-            .Needs(RouteRule.Admin);
+            .Needs(RouteRule.Admin).Returns<OccupiedResponse>();
         routes.MapPost("/v1/restore/buckets", (HttpRequest request) => restore.Change(request))
-            .Needs(RouteRule.Change("restore bucket")).WithMetadata(RawBodyMetadata.Instance);
+            .Needs(RouteRule.Change("restore bucket")).WithMetadata(RawBodyMetadata.Instance)
+            .ReadsBytes().Returns<DoneResponse>();
         routes.MapPost("/v1/restore/keys", (string bucket, HttpRequest request) => restore.Write(bucket, request))
-            .Needs(RouteRule.Change("restore keys", "bucket") with { IsBatch = true }).WithMetadata(RawBodyMetadata.Instance);
+            .Needs(RouteRule.Change("restore keys", "bucket") with { IsBatch = true }).WithMetadata(RawBodyMetadata.Instance)
+            .ReadsBytes().Returns<RestoreBatchResponse>();
         routes.MapRead("/v1/restore/journal", (string bucket, CancellationToken cancelled) => restore.Journal(bucket, cancelled))
-            .Needs(RouteRule.Admin);
+            .Needs(RouteRule.Admin).Returns<RestoreJournalResponse>();
         routes.MapPost("/v1/restore/rows", (HttpRequest request) => restore.WriteRows(request))
-            .Needs(RouteRule.Change("restore journal") with { IsBatch = true }).WithMetadata(RawBodyMetadata.Instance);
+            .Needs(RouteRule.Change("restore journal") with { IsBatch = true }).WithMetadata(RawBodyMetadata.Instance)
+            .ReadsBytes().Returns<DoneResponse>();
         routes.MapPost("/v1/restore/items", (HttpRequest request) => restore.WriteItems(request))
-            .Needs(RouteRule.Change("restore tables") with { IsBatch = true }).WithMetadata(RawBodyMetadata.Instance);
+            .Needs(RouteRule.Change("restore tables") with { IsBatch = true }).WithMetadata(RawBodyMetadata.Instance)
+            .ReadsBytes().Returns<RestoreBatchResponse>();
     }
 
     private async Task<IResult> Describe(bool whole, CancellationToken cancelled)
@@ -87,15 +93,11 @@ internal sealed class RestoreEndpoints(KeySpaces spaces, TableRestore tables)
             if (!(await space.Read(RestoreBucket.Note, cancelled)).TryGet(out var held, out var problem)) return Answer(problem);
             note = held.Bytes;
         }
-        return Results.Json(new
-        {
-            schema = 1,
-            ring = WireCodec.EncodeClientRing(ring),
-            value_bytes = RestoreBatch.MaxValueBytes,
-            bucket_with_keys = inUse,
-            note,
-            time = spaces.Gateway.Now,
-        });
+        return ApiResults.Of(
+            new RestoreTargetResponse(WireCodec.EncodeClientRing(ring), RestoreBatch.MaxValueBytes, inUse, note)
+            {
+                Time = spaces.Gateway.Now,
+            });
     }
 
     /// <summary>Tells whether a table exists, or whether a bucket has a key other than a journal's marker.</summary>
@@ -119,7 +121,7 @@ internal sealed class RestoreEndpoints(KeySpaces spaces, TableRestore tables)
         else if (await new KeyListing(spaces)
             .Each(name, keys => !(occupied = keys.Any(key => key != JournalLayout.MarkerKey)), cancelled) is { } failed)
             return Answer(failed);
-        return Results.Json(new { schema = 1, occupied, created_at = createdAt });
+        return ApiResults.Of(new OccupiedResponse(occupied, createdAt));
     }
 
     private async Task<IResult> Change(HttpRequest request)
@@ -130,7 +132,7 @@ internal sealed class RestoreEndpoints(KeySpaces spaces, TableRestore tables)
         RequestAccess.Of(request).Detail = $"name={change.Name} change={change.GetType().Name.ToLowerInvariant()}";
         return await spaces.Changes.Make(change, request.HttpContext.RequestAborted) is { } failed
             ? Answer(failed)
-            : Results.Json(new { schema = 1, outcome = "done" });
+            : ApiResults.Done();
     }
 
     private async Task<IResult> Write(string bucket, HttpRequest request)
@@ -167,7 +169,7 @@ internal sealed class RestoreEndpoints(KeySpaces spaces, TableRestore tables)
     {
         if (!BucketName.TryCreate(bucket, out var name, out var wrong)) return Answer(Problem.Wrong(wrong));
         return (await _journals.In(name, cancelled)).TryGet(out var found, out var problem)
-            ? Results.Json(new { schema = 1, marker = found.Marker, unused = found.IsUnused, restored_from = found.RestoredFrom })
+            ? ApiResults.Of(new RestoreJournalResponse(found.Marker, found.IsUnused, found.RestoredFrom))
             : Answer(problem);
     }
 
@@ -181,17 +183,14 @@ internal sealed class RestoreEndpoints(KeySpaces spaces, TableRestore tables)
         RequestAccess.Of(request).Detail = $"bucket={rows.PartitionKey.Bucket}";
         return await _keys.Write(rows, request.HttpContext.RequestAborted) is { } failed
             ? Answer(failed)
-            : Results.Json(new { schema = 1, outcome = "done" });
+            : ApiResults.Done();
     }
 
-    private static IResult Done(RestoreOutcome[] outcomes) => Results.Json(new
-    {
-        schema = 1,
-        outcome = "done",
-        restored = outcomes.Count(keyOutcome => keyOutcome == RestoreOutcome.Restored),
-        replaced = outcomes.Count(keyOutcome => keyOutcome == RestoreOutcome.Replaced),
-        kept = outcomes.Count(keyOutcome => keyOutcome == RestoreOutcome.Kept),
-    });
+    private static IResult Done(RestoreOutcome[] outcomes) => ApiResults.Of(new RestoreBatchResponse(
+        Outcome: DoneResponse.Done,
+        Restored: outcomes.Count(keyOutcome => keyOutcome == RestoreOutcome.Restored),
+        Replaced: outcomes.Count(keyOutcome => keyOutcome == RestoreOutcome.Replaced),
+        Kept: outcomes.Count(keyOutcome => keyOutcome == RestoreOutcome.Kept)));
 
     /// <summary>Any other failure may have left a batch incomplete, and is worth a retry.</summary>
     private static IResult Answer(TableException failure) => Answer(
@@ -199,8 +198,7 @@ internal sealed class RestoreEndpoints(KeySpaces spaces, TableRestore tables)
 
     private static IResult Answer(Problem problem) => problem.Code switch
     {
-        "UNKNOWN" => Results.Json(
-            new { schema = 1, outcome = "unknown", message = problem.Text }, statusCode: StatusCodes.Status503ServiceUnavailable),
+        "UNKNOWN" => ApiResults.Unknown(StatusCodes.Status503ServiceUnavailable, problem.Text),
         ValueBody.TooLarge => ValueResponses.Of(problem with { Text = Unreadable.Text }),
         _ => ValueResponses.Of(problem),
     };

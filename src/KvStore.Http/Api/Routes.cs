@@ -18,22 +18,22 @@ internal static class Routes
     public static IEndpointConventionBuilder MapRead(this IEndpointRouteBuilder routes, string pattern, Delegate answer) =>
         routes.MapMethods(pattern, ReadMethods, answer);
 
-    public static void MapRead(
+    public static IEndpointConventionBuilder MapRead(
         this IEndpointRouteBuilder routes, string pattern, RouteRule rule, Func<HttpRequest, Task<IResult>> answer) =>
         routes.MapMethods(pattern, ReadMethods, Answering(answer)).Needs(rule);
 
-    public static void MapRead(
+    public static IEndpointConventionBuilder MapRead(
         this IEndpointRouteBuilder routes, string pattern, RouteRule rule, Func<HttpRequest, IResult> answer) =>
         routes.MapRead(pattern, rule, request => Task.FromResult(answer(request)));
 
     /// <summary>Maps a change whose parameters may be in the URL or in the body: see <see cref="BodyParameters"/>.</summary>
-    public static void MapChange(
+    public static IEndpointConventionBuilder MapChange(
         this IEndpointRouteBuilder routes, string method, string pattern, RouteRule rule,
         Func<HttpRequest, Task<IResult>> answer) =>
         routes.MapMethods(pattern, [method], Answering(answer)).Needs(rule);
 
     /// <summary>Maps a route whose handler reads the body itself. The body is never taken for parameters.</summary>
-    public static void MapWithBody(
+    public static IEndpointConventionBuilder MapWithBody(
         this IEndpointRouteBuilder routes, string method, string pattern, RouteRule rule,
         Func<HttpRequest, Task<IResult>> answer) =>
         routes.MapMethods(pattern, [method], Answering(answer)).Needs(rule).WithMetadata(RawBodyMetadata.Instance);

@@ -2,6 +2,8 @@ using System.Collections.Immutable;
 using KvStore.Core.Health;
 using KvStore.Core.Placement;
 using KvStore.Core.Sites;
+using KvStore.Http.Contracts.Membership;
+using KvStore.Http.Contracts.Outcomes;
 using KvStore.Node;
 using KvStore.Node.RingOwner;
 using Microsoft.AspNetCore.Builder;
@@ -15,17 +17,14 @@ internal static class SiteEndpoints
 {
     public static void Map(IEndpointRouteBuilder routes, KvNode node)
     {
-        routes.MapRead("/v1/sites", () => Show(node)).Needs(RouteRule.Read);
-        routes.MapPut("/v1/sites", (string order) => Set(node, order)).Needs(RouteRule.Change("sites set", "order"));
-        routes.MapDelete("/v1/sites", () => TurnOff(node)).Needs(RouteRule.Change("sites off"));
+        routes.MapRead("/v1/sites", () => Show(node)).Needs(RouteRule.Read).Returns<SitesResponse>();
+        routes.MapPut("/v1/sites", (string order) => Set(node, order))
+            .Needs(RouteRule.Change("sites set", "order")).Returns<ChangeResponse>();
+        routes.MapDelete("/v1/sites", () => TurnOff(node)).Needs(RouteRule.Change("sites off")).Returns<ChangeResponse>();
     }
 
-    public static IResult Show(KvNode node) => Results.Json(new
-    {
-        schema = 1,
-        sites = Describe(node, node.Safety),
-        site_warnings = SiteRules.Warnings(node.Ring),
-    });
+    public static IResult Show(KvNode node) =>
+        ApiResults.Of(new SitesResponse(Describe(node, node.Safety), [.. SiteRules.Warnings(node.Ring)]));
 
     /// <summary>Sets the sites, which <paramref name="order"/> separates by commas.</summary>
     public static Task<IResult> Set(KvNode node, string order)
@@ -38,21 +37,16 @@ internal static class SiteEndpoints
 
     public static Task<IResult> TurnOff(KvNode node) => RingEndpoints.Do(node, new RingCommands.SetSites([]));
 
-    public static IEnumerable<object> Describe(KvNode node, DataSafety safety) =>
+    public static SiteSummary[] Describe(KvNode node, DataSafety safety) =>
         Describe(SiteLoss.Of(node.Ring, node.IsReachable, safety.Problems.Select(problem => problem.Node)));
 
-    public static IEnumerable<object> Describe(ImmutableArray<SiteLoss> losses) => losses.Select((loss, rank) => new
-    {
-        name = loss.Site,
-        preferred = rank == 0,
-        members = loss.Members,
-        if_lost = new
-        {
-            keeps_data = loss.KeepsData,
-            quorum_writes = loss.KeepsQuorumWrites,
-            strong_writes = loss.KeepsStrongWrites,
-            ring_changes = loss.KeepsRingChanges,
-            summary = loss.Summary,
-        },
-    });
+    public static SiteSummary[] Describe(ImmutableArray<SiteLoss> losses) =>
+        [.. losses.Select((loss, rank) => new SiteSummary(loss.Site, Preferred: rank == 0, loss.Members, Describe(loss)))];
+
+    private static SiteSummary.Loss Describe(SiteLoss loss) => new(
+        KeepsData: loss.KeepsData,
+        QuorumWrites: loss.KeepsQuorumWrites,
+        StrongWrites: loss.KeepsStrongWrites,
+        RingChanges: loss.KeepsRingChanges,
+        Summary: loss.Summary);
 }

@@ -1,3 +1,4 @@
+using KvStore.Http.Contracts.Status;
 using KvStore.Node;
 using KvStore.Redis.Server;
 using Microsoft.AspNetCore.Builder;
@@ -16,40 +17,37 @@ internal static class StatsEndpoints
     public static void Map(IEndpointRouteBuilder routes, KvNode node)
     {
         var connections = routes.ServiceProvider.GetRequiredService<RespConnections>();
-        routes.MapRead("/v1/stats", () => Stats(node, connections)).Needs(RouteRule.Read);
+        routes.MapRead("/v1/stats", () => Stats(node, connections)).Needs(RouteRule.Read).Returns<StatsResponse>();
     }
 
     private static IResult Stats(KvNode node, RespConnections connections)
     {
         var store = node.Disk.Store.Statistics();
-        return Results.Json(new
-        {
-            schema = 1,
-            node_id = node.Settings.Id.ToString(),
-            keys = node.Keys,
-            items = node.Disk.Rows.Items,
-            events = node.Disk.Rows.IfComplete()?.Events,
-            snapshots = node.Disk.Rows.IfComplete()?.Snapshots,
-            bytes = StatusEndpoints.BytesOf(store),
-            tables = store.Levels.Sum(level => level.Tables),
-            writes = store.Writes,
-            log_syncs = store.LogSyncs,
-            flushes = store.Flushes,
-            compactions = store.Compactions,
-            busy_answers = store.BusyAnswers,
-            cache_bytes = store.BlockCacheBytes,
-            cache_hits = store.BlockCacheHits,
-            cache_misses = store.BlockCacheMisses,
-            damage = store.Damage.Count,
-            disk_full = store.DiskIsFull,
-            requests = node.Requests.Started,
-            remote_messages = node.Links.Messages,
-            remote_items = node.Links.Items,
-            redis_connections = connections.Count,
-            redis_connections_ever = connections.Accepted,
-            cpu_milliseconds = (long)Environment.CpuUsage.TotalTime.TotalMilliseconds,
-            memory_bytes = Environment.WorkingSet,
-            heap_bytes = GC.GetTotalMemory(forceFullCollection: false),
-        });
+        return ApiResults.Of(new StatsResponse(
+            NodeId: node.Settings.Id.ToString(),
+            Keys: node.Keys,
+            Items: node.Disk.Rows.Items,
+            Events: node.Disk.Rows.IfComplete()?.Events,
+            Snapshots: node.Disk.Rows.IfComplete()?.Snapshots,
+            Bytes: StatusEndpoints.BytesOf(store),
+            Tables: store.Levels.Sum(level => level.Tables),
+            Writes: store.Writes,
+            LogSyncs: store.LogSyncs,
+            Flushes: store.Flushes,
+            Compactions: store.Compactions,
+            BusyAnswers: store.BusyAnswers,
+            CacheBytes: store.BlockCacheBytes,
+            CacheHits: store.BlockCacheHits,
+            CacheMisses: store.BlockCacheMisses,
+            Damage: store.Damage.Count,
+            DiskFull: store.DiskIsFull,
+            Requests: node.Requests.Started,
+            RemoteMessages: node.Links.Messages,
+            RemoteItems: node.Links.Items,
+            RedisConnections: connections.Count,
+            RedisConnectionsEver: connections.Accepted,
+            CpuMilliseconds: (long)Environment.CpuUsage.TotalTime.TotalMilliseconds,
+            MemoryBytes: Environment.WorkingSet,
+            HeapBytes: GC.GetTotalMemory(forceFullCollection: false)));
     }
 }

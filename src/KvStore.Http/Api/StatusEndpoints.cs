@@ -4,6 +4,7 @@ using KvStore.Core.Coordination;
 using KvStore.Core.Health;
 using KvStore.Core.Identity;
 using KvStore.Core.Placement;
+using KvStore.Http.Contracts.Status;
 using KvStore.Node;
 using KvStore.Node.Clocks;
 using KvStore.Node.Health;
@@ -20,17 +21,19 @@ internal static class StatusEndpoints
 {
     public static void Map(IEndpointRouteBuilder routes, KvNode node, Address address, string? publicAddress = null)
     {
-        routes.MapRead("/health/live", () => "ok").Needs(RouteRule.Open);
-        routes.MapRead("/health/ready", () => Ready(node)).Needs(RouteRule.Open);
-        routes.MapRead("/health/safe", () => Health(node.Readiness.WhyNotSafe())).Needs(RouteRule.Open);
+        ResponseShape[] health =
+            [ResponseShape.Text, ResponseShape.Text with { Status = StatusCodes.Status503ServiceUnavailable }];
+        routes.MapRead("/health/live", () => "ok").Needs(RouteRule.Open).Returns(ResponseShape.Text);
+        routes.MapRead("/health/ready", () => Ready(node)).Needs(RouteRule.Open).Returns(health);
+        routes.MapRead("/health/safe", () => Health(node.Readiness.WhyNotSafe())).Needs(RouteRule.Open).Returns(health);
         // The default path of load balancers' health checks. HAProxy uses OPTIONS.
         routes.MapMethods("/", [HttpMethods.Get, HttpMethods.Head, HttpMethods.Options], () => Ready(node))
-            .Needs(RouteRule.Open);
+            .Needs(RouteRule.Open).Returns(health);
         HealingEndpoints.Map(routes, node);
         KeyEndpoints.Map(routes, node);
         StatsEndpoints.Map(routes, node);
         CompactionEndpoints.Map(routes, node);
-        routes.MapRead("/v1/status", () => Status(node, address, publicAddress)).Needs(RouteRule.Read);
+        routes.MapRead("/v1/status", () => Status(node, address, publicAddress)).Needs(RouteRule.Read).Returns<NodeStatus>();
     }
 
     private static IResult Ready(KvNode node) => Health(node.Readiness.WhyNotReady());
@@ -39,89 +42,88 @@ internal static class StatusEndpoints
         why is null ? Results.Text("ok") : Results.Text(why, statusCode: StatusCodes.Status503ServiceUnavailable);
 
     internal static IResult Status(KvNode node, Address address, string? publicAddress = null) =>
-        Status(node, address, publicAddress, node.Safety);
+        ApiResults.Of(Describe(node, address, publicAddress, node.Safety));
 
-    private static IResult Status(KvNode node, Address address, string? publicAddress, DataSafety safety) => Results.Json(new
+    private static NodeStatus Describe(KvNode node, Address address, string? publicAddress, DataSafety safety) => new()
     {
-        schema = 1,
-        node_id = node.Settings.Id.ToString(),
-        cluster = node.Ring.Cluster.ToString(),
-        address = address.ToString(),
-        public_address = publicAddress,
-        directory = node.Settings.Storage.InMemory ? null : node.Settings.Storage.Directory,
-        runtime = Release.ActorRuntime,
-        version = Release.Version,
+        NodeId = node.Settings.Id.ToString(),
+        Cluster = node.Ring.Cluster.ToString(),
+        Address = address.ToString(),
+        PublicAddress = publicAddress,
+        Directory = node.Settings.Storage.InMemory ? null : node.Settings.Storage.Directory,
+        Runtime = Release.ActorRuntime,
+        Version = Release.Version,
         // Every release of kv shows a node that is not ready as "waiting" or "unheard", so a fault has its own field.
-        ready = node.Readiness.WhyUnavailable() is null,
-        fault = node.Readiness.DescribeFault(),
-        ring_epoch = node.Ring.Epoch.ToString(),
-        level = node.Ring.Level,
-        can_do = ClusterVersion.Highest,
-        membership = node.Ring.IsAutomatic ? "automatic" : "manual",
-        waits = MembershipEndpoints.WaitsOf(node),
-        sites = node.Ring.HasSites ? SiteEndpoints.Describe(node, safety) : null,
-        site_warnings = node.Ring.HasSites ? SiteRules.Warnings(node.Ring) : null,
-        partitions = node.PartitionCount,
-        incomplete = node.IncompletePartitions,
-        start = node.Disk.Data.StartNumber,
-        keys = node.Keys,
-        items = node.Disk.Rows.Items,
-        events = node.Disk.Rows.IfComplete()?.Events,
-        snapshots = node.Disk.Rows.IfComplete()?.Snapshots,
-        bytes = BytesOf(node.Disk.Store.Statistics()),
-        sync = node.Disk.Settings.Sync.ToString().ToLowerInvariant(),
-        max_value = node.Settings.Limits.ValueBytes,
-        quorum = NumbersOf(QuorumOf(node.Ring)),
-        quorum_now = NumbersOf(node.Ring.InForce(QuorumOf(node.Ring))),
-        clock = ClockOf(NodeClock.Get(node.Disk.ActorSystem).Cluster),
-        safety = safety.Label,
-        summary = safety.Summary,
-        copies = safety.Copies.Select(count => new
-        {
-            data = count.IsStrong ? "strong" : "keys",
-            wanted = count.Wanted,
-            intact = count.Intact,
-            degraded_partitions = count.Degraded,
-            partitions_at_risk = count.AtRisk,
-        }),
-        problems = safety.Problems.Select(
-            problem => new { kind = problem.Kind, node_id = problem.Node.ToString(), what = problem.What, fix = problem.Remedy }),
-        akka_split = node.InOtherAkkaCluster.Select(member => member.ToString()),
-        backups = node.Backups.Select(Describe),
-        members = node.Ring.Members.Select(member => new
-        {
-            node_id = member.Id.ToString(),
-            address = member.Address,
-            rack = member.Rack,
-            reachable = node.IsReachable(member.Id),
-            highest_level = node.DescriptionOf(member.Id)?.Level,
-            redis = node.DescriptionOf(member.Id)?.Redis,
-            http = node.DescriptionOf(member.Id)?.Http,
-            free_bytes = node.DiskUseOf(member.Id)?.FreeBytes,
-            slow = node.ReportedSlowReasonOf(member.Id)?.Label(),
-            slow_because = node.ReportedSlowReasonOf(member.Id)?.Describe(),
-        }),
-    });
+        Ready = node.Readiness.WhyUnavailable() is null,
+        Fault = node.Readiness.DescribeFault(),
+        RingEpoch = node.Ring.Epoch.ToString(),
+        Level = node.Ring.Level,
+        CanDo = ClusterVersion.Highest,
+        Membership = node.Ring.IsAutomatic ? "automatic" : "manual",
+        Waits = [.. MembershipEndpoints.WaitsOf(node)],
+        Sites = node.Ring.HasSites ? SiteEndpoints.Describe(node, safety) : null,
+        SiteWarnings = node.Ring.HasSites ? [.. SiteRules.Warnings(node.Ring)] : null,
+        Partitions = node.PartitionCount,
+        Incomplete = node.IncompletePartitions,
+        Start = node.Disk.Data.StartNumber,
+        Keys = node.Keys,
+        Items = node.Disk.Rows.Items,
+        Events = node.Disk.Rows.IfComplete()?.Events,
+        Snapshots = node.Disk.Rows.IfComplete()?.Snapshots,
+        Bytes = BytesOf(node.Disk.Store.Statistics()),
+        Sync = node.Disk.Settings.Sync.ToString().ToLowerInvariant(),
+        MaxValue = node.Settings.Limits.ValueBytes,
+        Quorum = NumbersOf(QuorumOf(node.Ring)),
+        QuorumNow = NumbersOf(node.Ring.InForce(QuorumOf(node.Ring))),
+        Clock = ClockOf(NodeClock.Get(node.Disk.ActorSystem).Cluster),
+        Safety = safety.Label,
+        Summary = safety.Summary,
+        Copies = [.. safety.Copies.Select(Describe)],
+        Problems = [.. safety.Problems.Select(Describe)],
+        AkkaSplit = [.. node.InOtherAkkaCluster.Select(member => member.ToString())],
+        Backups = [.. node.Backups.Select(Describe)],
+        Members = [.. node.Ring.Members.Select(member => Describe(node, member))],
+    };
+
+    private static NodeStatus.CopyCounts Describe(CopyCount count) => new(
+        Data: count.IsStrong ? "strong" : "keys",
+        Wanted: count.Wanted,
+        Intact: count.Intact,
+        DegradedPartitions: count.Degraded,
+        PartitionsAtRisk: count.AtRisk);
+
+    private static NodeStatus.Problem Describe(SafetyProblem problem) =>
+        new(problem.Kind, problem.Node.ToString(), problem.What, Fix: problem.Remedy);
+
+    private static NodeStatus.Member Describe(KvNode node, RingMember member) => new(
+        NodeId: member.Id.ToString(),
+        Address: member.Address,
+        Rack: member.Rack,
+        Reachable: node.IsReachable(member.Id),
+        HighestLevel: node.DescriptionOf(member.Id)?.Level,
+        Redis: node.DescriptionOf(member.Id)?.Redis,
+        Http: node.DescriptionOf(member.Id)?.Http,
+        FreeBytes: node.DiskUseOf(member.Id)?.FreeBytes,
+        Slow: node.ReportedSlowReasonOf(member.Id)?.Label(),
+        SlowBecause: node.ReportedSlowReasonOf(member.Id)?.Describe());
 
     /// <summary>Returns the default bucket's quorum.</summary>
     private static Quorum QuorumOf(Ring ring) => ring.Buckets.Find(BucketName.Default)!.Quorum;
 
-    private static object Describe(BackupStatus backup) => new
-    {
-        name = backup.Name,
-        restorable_from = backup.RestorableFrom,
-        restorable_through = backup.RestorableThrough,
-        age_seconds = backup.AgeSeconds,
-        stalled = backup.IsStalled,
-        lost = backup.IsLost,
-        summary = backup.Summary,
-        fix = backup.Remedy,
-    };
+    private static NodeStatus.Backup Describe(BackupStatus backup) => new(
+        Name: backup.Name,
+        RestorableFrom: backup.RestorableFrom,
+        RestorableThrough: backup.RestorableThrough,
+        AgeSeconds: backup.AgeSeconds,
+        Stalled: backup.IsStalled,
+        Lost: backup.IsLost,
+        Summary: backup.Summary,
+        Fix: backup.Remedy);
 
-    private static object ClockOf(ClusterTime time) =>
-        new { state = time.State.ToString().ToLowerInvariant(), offset_ms = time.Offset, compared = time.Clocks };
+    private static NodeStatus.ClockComparison ClockOf(ClusterTime time) =>
+        new(time.State.ToString().ToLowerInvariant(), OffsetMs: time.Offset, Compared: time.Clocks);
 
-    private static object NumbersOf(Quorum quorum) => new { n = quorum.N, r = quorum.R, w = quorum.W };
+    private static NodeStatus.QuorumSizes NumbersOf(Quorum quorum) => new(quorum.N, quorum.R, quorum.W);
 
     /// <summary>Returns the size of the node's data in tables and memtables.</summary>
     internal static long BytesOf(StoreStatistics statistics) =>

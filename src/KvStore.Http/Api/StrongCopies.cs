@@ -5,6 +5,7 @@ using KvStore.Core.Identity;
 using KvStore.Core.Objects;
 using KvStore.Core.Placement;
 using KvStore.Core.Strong;
+using KvStore.Http.Contracts.Keys;
 using KvStore.Node;
 using Microsoft.AspNetCore.Http;
 
@@ -32,23 +33,23 @@ internal static class StrongCopies
         _ => "not found",
     };
 
-    private static object[] VersionsOf(InspectedCopy inspected) =>
+    private static KeyVersion[] VersionsOf(InspectedCopy inspected) =>
         inspected is not { Copy: { Version: > 0 } copy, IsCopying: false }
         ? []
         :
         [
-            new
+            new KeyVersion
             {
-                dot = string.Create(CultureInfo.InvariantCulture, $"version {copy.Version}"),
-                slot = inspected.Slot,
-                deleted = copy.Type is null,
-                type = copy.Type is null or ObjectType.Bytes ? null : copy.Type.Value.Name(),
-                cells = copy.Members > 0 ? copy.Members : default(long?),
-                bytes = copy.Bytes,
-                hash = copy.Type == ObjectType.Bytes ? copy.Hash.ToString("x16", CultureInfo.InvariantCulture) : "",
-                value = copy.Type == ObjectType.Bytes ? KeyEndpoints.Shown(copy.Start) : null,
-                written = KeyEndpoints.Instant(copy.ChangedAt),
-                expires = KeyEndpoints.Instant(copy.ExpiresAt),
+                Dot = string.Create(CultureInfo.InvariantCulture, $"version {copy.Version}"),
+                Slot = inspected.Slot,
+                Deleted = copy.Type is null,
+                Type = copy.Type is null or ObjectType.Bytes ? null : copy.Type.Value.Name(),
+                Cells = copy.Members > 0 ? copy.Members : default(long?),
+                Bytes = copy.Bytes,
+                Hash = copy.Type == ObjectType.Bytes ? copy.Hash.ToString("x16", CultureInfo.InvariantCulture) : "",
+                Value = copy.Type == ObjectType.Bytes ? KeyEndpoints.Shown(copy.Start) : null,
+                Written = KeyEndpoints.Instant(copy.ChangedAt),
+                Expires = KeyEndpoints.Instant(copy.ExpiresAt),
             },
         ];
 }

@@ -1,4 +1,3 @@
-using System.Buffers;
 using System.Buffers.Text;
 using System.Globalization;
 using System.Text.Json;
@@ -14,6 +13,9 @@ using KvStore.DynamoDb.Tables.Requests;
 using KvStore.DynamoDb.Tables.Restoring;
 using KvStore.DynamoDb.Tables.Validation;
 using KvStore.DynamoDb.Tables.Values;
+using KvStore.Http.Contracts;
+using KvStore.Http.Contracts.Outcomes;
+using KvStore.Http.Contracts.Tables;
 using KvStore.Node;
 using KvStore.Node.Memory;
 using KvStore.Node.Tables;
@@ -42,7 +44,8 @@ internal sealed class TableEndpoints(KvNode node, ITableService tables, TableImp
     private static readonly string[] OptionsOfCreation = ["dry_run", "creating"];
 
     private static readonly Shape Batch = Shape.Structure(
-        "Batch", ("items", Shape.List(Shape.Attributes.Required()).Required().Length(0, ItemBatch.MaxItems)));
+        "Batch",
+        (TableWriteRequest.ItemsField, Shape.List(Shape.Attributes.Required()).Required().Length(0, ItemBatch.MaxItems)));
 
     private bool MayHaveTables => node.Ring.Buckets.Find(TableBucket.Name) is not null;
 
@@ -51,16 +54,20 @@ internal sealed class TableEndpoints(KvNode node, ITableService tables, TableImp
     {
         var endpoints = new TableEndpoints(node, tables, import, protection ?? EchoedProtection.Refused);
         var paged = RouteRule.Read.Taking("limit", "after");
-        routes.MapRead("/v1/tables", paged, request => Answer(request, () => endpoints.List(request)));
-        routes.MapRead(Table, RouteRule.Read, On(Role.Read, endpoints.Describe));
+        routes.MapRead("/v1/tables", paged, request => Answer(request, () => endpoints.List(request)))
+            .Returns<TableNamesResponse>();
+        routes.MapRead(Table, RouteRule.Read, On(Role.Read, endpoints.Describe)).Returns<TableResponse>();
         routes.MapWithBody(
             HttpMethods.Put, Table,
             RouteRule.Change("create table", "table", "dry_run").Taking(OptionsOfCreation).As(NamedCommand.CreateTable),
-            On(Role.Admin, endpoints.Create));
-        routes.MapRead($"{Table}/items", paged.Taking("consistent"), On(Role.Read, endpoints.Scan));
+            On(Role.Admin, endpoints.Create))
+            .Reads<JsonElement>().Returns<TableCreationResponse>();
+        routes.MapRead($"{Table}/items", paged.Taking("consistent"), On(Role.Read, endpoints.Scan))
+            .Returns<TableItemsResponse<JsonElement>>();
         routes.MapWithBody(
             HttpMethods.Post, $"{Table}/items",
-            RouteRule.Write.Taking("keep_existing", "allow_unindexed", "activate", "creating"), On(Role.Write, endpoints.Write));
+            RouteRule.Write.Taking("keep_existing", "allow_unindexed", "activate", "creating"), On(Role.Write, endpoints.Write))
+            .Reads<TableWriteRequest>().Returns<TableWriteResponse>();
     }
 
     private static Func<HttpRequest, Task<IResult>> On(Role role, Func<HttpRequest, string, Task<IResult>> answer) =>
@@ -98,14 +105,9 @@ internal sealed class TableEndpoints(KvNode node, ITableService tables, TableImp
             ErrorType.Validation or ErrorType.LimitExceeded => ValueResponses.Of(Problem.Wrong(reason)),
             _ when isRead => ValueResponses.Of(new Problem("TRYAGAIN", reason)),
             // Only the first sentence holds for the whole batch.
-            _ => Results.Json(
-                new
-                {
-                    schema = 1,
-                    outcome = "unknown",
-                    message = $"{reason.Split(". ")[0].TrimEnd('.')}. The request may have been applied in part. Repeat it.",
-                },
-                statusCode: StatusCodes.Status503ServiceUnavailable),
+            _ => ApiResults.Unknown(
+                StatusCodes.Status503ServiceUnavailable,
+                $"{reason.Split(". ")[0].TrimEnd('.')}. The request may have been applied in part. Repeat it."),
         };
     }
 
@@ -139,21 +141,14 @@ internal sealed class TableEndpoints(KvNode node, ITableService tables, TableImp
             : throw TableException.Validation("'after' must be the 'next' of the previous page");
     }
 
-    private static ReadOnlyMemory<byte> JsonOf(Page page)
+    private static byte[] JsonOf(Page page)
     {
-        var body = new ArrayBufferWriter<byte>();
-        using (var json = new Utf8JsonWriter(body, ItemJson.WriterOptions))
-        {
-            json.WriteStartObject();
-            json.WriteNumber("schema", 1);
-            json.WriteStartArray("items");
-            foreach (var item in page.Items) ItemJson.Write(json, item);
-            json.WriteEndArray();
-            json.WriteString("next", page.LastEvaluatedKey is { } last ? CursorOf(last) : null);
-            json.WriteEndObject();
-        }
-        return body.WrittenMemory;
+        var next = page.LastEvaluatedKey is { } last ? CursorOf(last) : null;
+        return JsonSerializer.SerializeToUtf8Bytes(new TableItemsResponse<Item>(page.Items, next), TableItemWriter.Options);
     }
+
+    private static JsonElement DescriptionOf(TableDefinition table, TableCounts counts) =>
+        JsonSerializer.SerializeToElement(TableDocument.Of(table, counts), ApiJson.Options);
 
     private async Task<IResult> List(HttpRequest request)
     {
@@ -167,13 +162,13 @@ internal sealed class TableEndpoints(KvNode node, ITableService tables, TableImp
             found.AddRange(names.Where(name => login.Refusal(Access.ToTable(Role.Read, name)) is null));
             if (hasMore) after = names[^1];
         }
-        return Results.Json(new { schema = 1, tables = found.Take(limit), next = found.Count > limit ? found[limit - 1] : null });
+        return ApiResults.Of(new TableNamesResponse([.. found.Take(limit)], found.Count > limit ? found[limit - 1] : null));
     }
 
     private async Task<IResult> Describe(HttpRequest request, string name)
     {
         var table = await Find(name) ?? throw new TableException(TableError.TableNotFound);
-        return Results.Json(new { schema = 1, table = TableDocument.Of(table, await tables.CountItems(table)) });
+        return ApiResults.Of(new TableResponse(DescriptionOf(table, await tables.CountItems(table))));
     }
 
     private Task<IResult> Create(HttpRequest request, string name) => WithBody(request, async json =>
@@ -195,7 +190,7 @@ internal sealed class TableEndpoints(KvNode node, ITableService tables, TableImp
                 new Problem(KeyUpdates.Unfit, $"table '{name}' exists with another key. Nothing was changed. Delete it first."));
         var table = existing ?? (isDryRun ? wanted : protection.WarnOfEncryption(await tables.CreateTable(wanted)));
         var created = existing is null && !isDryRun;
-        return Results.Json(new { schema = 1, outcome = "done", created, table = TableDocument.Of(table, new TableCounts()) });
+        return ApiResults.Of(new TableCreationResponse(DoneResponse.Done, created, DescriptionOf(table, new TableCounts())));
     });
 
     private async Task<IResult> Scan(HttpRequest request, string name)
@@ -224,11 +219,11 @@ internal sealed class TableEndpoints(KvNode node, ITableService tables, TableImp
         Batch.Validate(json);
         if (json.GetPropertyCount() > 1)
             throw TableException.Validation("the body has one field, 'items'. Nothing was changed. Put options into the URL");
-        var items = json.Elements("items").ConvertAll(JsonValueReader.ReadItem);
+        var items = json.Elements(TableWriteRequest.ItemsField).ConvertAll(JsonValueReader.ReadItem);
         if (!MayHaveTables) throw new TableException(TableError.TableNotFound);
         var (kept, equal) = await import.Write(name, items, keepsExisting, checksIndexes: !allowsUnindexed, isCreating);
         if (activates) await import.Activate(name);
-        return Results.Json(new { schema = 1, outcome = "done", written = items.Count - kept, kept, kept_equal = equal });
+        return ApiResults.Of(new TableWriteResponse(DoneResponse.Done, Written: items.Count - kept, kept) { KeptEqual = equal });
     });
 
     private async Task<TableDefinition?> Find(string name) => MayHaveTables ? await tables.FindTable(name) : null;

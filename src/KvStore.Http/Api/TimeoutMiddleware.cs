@@ -1,4 +1,6 @@
 using Akka.Actor;
+using KvStore.Http.Contracts;
+using KvStore.Http.Contracts.Outcomes;
 using Microsoft.AspNetCore.Http;
 
 namespace KvStore.Http.Api;
@@ -18,13 +20,7 @@ internal static class TimeoutMiddleware
         {
             var isRead = HttpMethods.IsGet(context.Request.Method) || HttpMethods.IsHead(context.Request.Method);
             context.Response.StatusCode = StatusCodes.Status503ServiceUnavailable;
-            await context.Response.WriteAsJsonAsync(new
-            {
-                schema = 1,
-                outcome = "unknown",
-                message = Words(isRead),
-                epoch = "",
-            });
+            await context.Response.WriteAsJsonAsync(ErrorResponse.Unknown(Words(isRead)).WithEmptyEpoch(), ApiJson.Options);
         }
     }
 

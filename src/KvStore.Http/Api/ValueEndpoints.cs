@@ -1,4 +1,5 @@
 using System.Globalization;
+using KvStore.Http.Contracts.Keys;
 using KvStore.Node.Memory;
 using KvStore.Ports.Keys;
 using KvStore.Ports.Requests;
@@ -26,11 +27,17 @@ internal sealed class ValueEndpoints(KeySpaces spaces)
         var conditional = write with { TakesConditions = true };
         foreach (var pattern in (string[])["/v1/keys/{**key}", "/v1/buckets/{bucket}/keys/{**key}"])
         {
-            routes.MapRead(pattern, (HttpContext context) => values.Read(context)).Needs(read.As("GET"));
-            routes.MapPut(pattern, (HttpContext context) => values.Write(context)).Needs(conditional.As("SET"))
-                .WithMetadata(RawBodyMetadata.Instance);
-            routes.MapPost(pattern, (HttpContext context) => values.Increment(context)).Needs(write.As("INCRBY"));
-            routes.MapDelete(pattern, (HttpContext context) => values.Write(context)).Needs(conditional.As("DEL"));
+            routes.MapRead(pattern, (HttpContext context) => values.Read(context))
+                .Needs(read.As("GET").Taking(ValueRequest.OfReads))
+                .Returns(ResponseShape.Bytes, ResponseShape.Of<SiblingsResponse>(StatusCodes.Status300MultipleChoices))
+                .Returns(ValueResponses.WrongType);
+            routes.MapPut(pattern, (HttpContext context) => values.Write(context))
+                .Needs(conditional.As("SET").Taking(ValueRequest.OfWrites)).WithMetadata(RawBodyMetadata.Instance)
+                .ReadsBytes().Returns(ResponseShape.Empty);
+            routes.MapPost(pattern, (HttpContext context) => values.Increment(context))
+                .Needs(write.As("INCRBY").Taking(ValueRequest.OfIncrements)).Returns(ResponseShape.Text);
+            routes.MapDelete(pattern, (HttpContext context) => values.Write(context))
+                .Needs(conditional.As("DEL").Taking(ValueRequest.OfDeletes)).Returns(ResponseShape.Empty);
         }
     }
 

@@ -16,10 +16,11 @@ namespace KvStore.Http.Api;
 internal sealed record ValueRequest(BucketKey Key, VersionOptions Options)
 {
     private static readonly string[] OfAll = ["key", "hex", "n", "sloppy", "strict", "timeout"];
-    private static readonly string[] OfReads = [.. OfAll, "r", "pr", "monotonic"];
-    private static readonly string[] OfDeletes = [.. OfAll, "w", "pw", "dw"];
-    private static readonly string[] OfWrites = [.. OfDeletes, "ttl", "overwrite"];
-    private static readonly string[] OfIncrements = ["key", "hex", "timeout", "increment"];
+
+    public static readonly string[] OfReads = [.. OfAll, "r", "pr", "monotonic"];
+    public static readonly string[] OfDeletes = [.. OfAll, "w", "pw", "dw"];
+    public static readonly string[] OfWrites = [.. OfDeletes, "ttl", "overwrite"];
+    public static readonly string[] OfIncrements = ["key", "hex", "timeout", "increment"];
 
     /// <param name="request">The request.</param>
     /// <param name="bucketName">The bucket name from the path; null for the default bucket.</param>

@@ -1,6 +1,9 @@
 using System.Globalization;
 using System.Text.Json;
 using KvStore.Core.Objects;
+using KvStore.Http.Contracts;
+using KvStore.Http.Contracts.Keys;
+using KvStore.Http.Contracts.Outcomes;
 using KvStore.Ports.Keys;
 using KvStore.Ports.Security;
 using KvStore.Ports.Web;
@@ -19,6 +22,9 @@ namespace KvStore.Http.Api;
 internal static class ValueResponses
 {
     public const string Bytes = "application/octet-stream", Json = "application/json; charset=utf-8";
+
+    /// <summary>The only conflict that a read can have.</summary>
+    public static readonly ResponseShape WrongType = ResponseShape.Of<WrongTypeResponse>(StatusCodes.Status409Conflict);
 
     public static IResult Of(Versions found, HttpContext context)
     {
@@ -65,31 +71,24 @@ internal static class ValueResponses
         Problem.NoPermission => AccessMiddleware.Denied(problem.Text),
         "MISMATCH" => Answer(StatusCodes.Status412PreconditionFailed, "refused", problem.Text),
         KeyUpdates.Unfit => Answer(StatusCodes.Status409Conflict, "refused", problem.Text),
-        ObjectCalls.WrongType => Results.Json(
-            new
-            {
-                schema = 1,
-                outcome = "refused",
-                message = $"{problem.Text} /v1/objects reads and deletes keys of any type.",
-                type = problem.Type?.Name(),
-            },
-            statusCode: StatusCodes.Status409Conflict),
+        ObjectCalls.WrongType => ApiResults.Of(
+            new WrongTypeResponse(
+                "refused", $"{problem.Text} /v1/objects reads and deletes keys of any type.", problem.Type?.Name()),
+            StatusCodes.Status409Conflict),
         ValueBody.TooLarge => Answer(StatusCodes.Status413PayloadTooLarge, "refused", problem.Text),
         _ => Answer(StatusCodes.Status400BadRequest, "refused", problem.Text),
     };
 
-    private static IResult Answer(int status, string outcome, string words) => Results.Json(
-        new { schema = 1, outcome, message = $"{char.ToUpperInvariant(words[0])}{words[1..].TrimEnd('.')}." },
-        statusCode: status);
+    private static IResult Answer(int status, string outcome, string words) =>
+        ApiResults.Of(new ErrorResponse(outcome, $"{char.ToUpperInvariant(words[0])}{words[1..].TrimEnd('.')}."), status);
 
-    private static byte[] JsonOf(IReadOnlyList<ReadOnlyMemory<byte>> values) => JsonSerializer.SerializeToUtf8Bytes(new
+    private static byte[] JsonOf(IReadOnlyList<ReadOnlyMemory<byte>> values)
     {
-        schema = 1,
-        outcome = "siblings",
-        message = $"The key has {values.Count} values, written at the same time. "
-            + "Merge them, and PUT the result with this response's ETag as If-Match.",
-        siblings = values.Select(value => new { base64 = value }),
-    });
+        var message = $"The key has {values.Count} values, written at the same time. "
+            + "Merge them, and PUT the result with this response's ETag as If-Match.";
+        var body = new SiblingsResponse("siblings", message, [.. values.Select(value => new Base64Value(value))]);
+        return JsonSerializer.SerializeToUtf8Bytes(body, ApiJson.Escaping);
+    }
 
     /// <summary>Builds a multipart response. The boundary is random, so that no value can be crafted to contain it.</summary>
     private static IResult Multipart(IReadOnlyList<ReadOnlyMemory<byte>> values, EntityTagHeaderValue? tag)

@@ -1,6 +1,8 @@
 using KvStore.Core.Identity;
 using KvStore.Core.Journals;
 using KvStore.Core.PartitionLogs;
+using KvStore.Http.Contracts.Journals;
+using KvStore.Http.Contracts.Outcomes;
 using KvStore.Ports.Keys;
 
 namespace KvStore.Http.Journals;
@@ -14,7 +16,7 @@ internal sealed class JournalPurge(JournalSession session)
 
     private static readonly TimeSpan RunsFor = TimeSpan.FromSeconds(5), FirstPause = TimeSpan.FromMilliseconds(25);
 
-    public async Task<object> Run(string bucket, Key id)
+    public async Task<PurgeResponse> Run(string bucket, Key id)
     {
         var journal = await session.Open(bucket);
         var epoch = session.Spaces.Ring.Buckets.Find(journal.Bucket)?.CreatedAt;
@@ -27,7 +29,8 @@ internal sealed class JournalPurge(JournalSession session)
         var request = new PurgeEntity(journal.SliceOf(id), journal.Layout.IndexesAll, id, follows) { BucketEpoch = epoch };
         var isUnknown = !found && tombstone == default;
         var complete = isUnknown || await Erase(request);
-        return new { schema = 1, outcome = "done", found, complete, logs_trimmed = isUnknown || (complete && await TrimLogs()) };
+        var isTrimmed = isUnknown || (complete && await TrimLogs());
+        return new PurgeResponse(DoneResponse.Done, found, complete, isTrimmed);
     }
 
     private async Task<bool> Erase(PurgeEntity request)

@@ -3,6 +3,7 @@ using KvStore.Client.Journals;
 using KvStore.Core.Identity;
 using KvStore.Core.Journals;
 using KvStore.Core.SortedRows;
+using KvStore.Http.Contracts.Journals;
 using KvStore.Ports.Keys;
 
 namespace KvStore.Http.Journals;
@@ -14,50 +15,43 @@ internal sealed class JournalViews(JournalSession session, JournalQuery query)
 
     private static readonly TimeSpan CountTimeout = TimeSpan.FromSeconds(2), PollInterval = TimeSpan.FromMilliseconds(500);
 
-    public async Task<JournalPage> List()
+    public async Task<JournalPage<JournalSummary>> List()
     {
         var journals = await session.All();
-        var rows = new List<object>();
+        var rows = new List<JournalSummary>();
         var began = session.Time.GetTimestamp();
         foreach (var journal in journals)
         {
             var left = CountTimeout - session.Time.GetElapsedTime(began);
             var counts = (await session.Spaces.Counting.Contents(journal.Bucket, left))?.Rows.IfComplete();
-            rows.Add(new
-            {
-                bucket = journal.Bucket.Value,
-                state = journal.Layout switch
+            rows.Add(new JournalSummary(
+                Bucket: journal.Bucket.Value,
+                State: journal.Layout switch
                 {
                     { Restoring: not null } => "restoring",
                     { Importing: not null } => "importing",
                     _ => "open",
                 },
-                slices = journal.Layout.Slices,
-                all_events = journal.Layout.IndexesAll,
-                events = counts?.Events,
-                snapshots = counts?.Snapshots,
-                bytes = counts?.Bytes,
-            });
+                Slices: journal.Layout.Slices,
+                AllEvents: journal.Layout.IndexesAll,
+                Events: counts?.Events,
+                Snapshots: counts?.Snapshots,
+                Bytes: counts?.Bytes));
         }
-        return new JournalPage(rows, Next: null);
+        return new(rows, Next: null);
     }
 
-    public async Task<JournalPage> Ids()
+    public async Task<JournalPage<PersistenceIdSummary>> Ids()
     {
         var listing = new EntityListing(await session.Open(query.Bucket), query.Prefix);
         var (ids, next) = await listing.Page(query.Cursor(SortedRequest.MaxSortKeyBytes), query.Limit);
-        var rows = ids.Select(one => new
-        {
-            id = ShownRecord.TextOf(one.Id),
-            highest = one.Head.Highest,
-            deleted_to = one.Head.DeletedTo,
-            purging = one.Head.IsPurged,
-        });
-        return new JournalPage([.. rows], next is null ? null : Base64Url.EncodeToString(next));
+        var rows = ids.Select(one =>
+            new PersistenceIdSummary(ShownRecords.TextOf(one.Id), one.Head.Highest, one.Head.DeletedTo, one.Head.IsPurged));
+        return new([.. rows], next is null ? null : Base64Url.EncodeToString(next));
     }
 
     /// <summary>It goes through the partitions in order, so only each page is sorted by name.</summary>
-    public async Task<JournalPage> Tags()
+    public async Task<JournalPage<TagSummary>> Tags()
     {
         var bucket = (await session.Open(query.Bucket)).Bucket;
         var ring = session.Spaces.Ring;
@@ -72,12 +66,12 @@ internal sealed class JournalViews(JournalSession session, JournalQuery query)
             found.AddRange(replies.SelectMany(ListTags.ReadReply));
         }
         var rows = found.Take(limit).OrderBy(one => one.Tag)
-            .Select(one => new { tag = ShownRecord.TextOf(one.Tag), last_offset = one.LastOffset });
-        return new JournalPage([.. rows], found.Count > limit ? Base64Url.EncodeToString(found[limit - 1].Tag.Span) : null);
+            .Select(one => new TagSummary(ShownRecords.TextOf(one.Tag), one.LastOffset));
+        return new([.. rows], found.Count > limit ? Base64Url.EncodeToString(found[limit - 1].Tag.Span) : null);
     }
 
     /// <summary>Lists the events of an id, of a tag, or else of the whole journal.</summary>
-    public async Task<JournalPage> Events()
+    public async Task<JournalPage<ShownRecord>> Events()
     {
         var journal = await session.Open(query.Bucket);
         var began = session.Time.GetTimestamp();
@@ -92,24 +86,24 @@ internal sealed class JournalViews(JournalSession session, JournalQuery query)
         return page;
     }
 
-    public async Task<JournalPage> Snapshots()
+    public async Task<JournalPage<ShownRecord>> Snapshots()
     {
         var journal = await session.Open(query.Bucket);
         var id = query.RequiredId;
         var (headers, hasMore, _) = await journal.Snapshots(id, (query.After ?? -1) + 1, query.Limit);
-        var rows = new List<object>();
+        var rows = new List<ShownRecord>();
         var bytes = 0;
         var read = 0;
         for (; read < headers.Count && bytes < PageBytes; read++)
         {
             if (await journal.SnapshotPart(id, headers[read], 0) is not { } part) continue;
-            rows.Add(ShownRecord.Of(id, headers[read], part, query.MaxBytes));
+            rows.Add(ShownRecords.Of(id, headers[read], part, query.MaxBytes));
             bytes += part.Length;
         }
-        return new JournalPage(rows, hasMore || read < headers.Count ? $"{headers[read - 1].SequenceNr}" : null);
+        return new(rows, hasMore || read < headers.Count ? $"{headers[read - 1].SequenceNr}" : null);
     }
 
-    private async Task<JournalPage> EventsOf(JournalReader journal, Key id)
+    private async Task<JournalPage<ShownRecord>> EventsOf(JournalReader journal, Key id)
     {
         var after = query.Last is { } count ? Math.Max(0, (await journal.Heads(id)).Head.Highest - count) : query.After ?? 0;
         var (events, hasMore, highest) = await journal.Events(id, after + 1, long.MaxValue, query.Limit, query.Waits);
@@ -117,10 +111,10 @@ internal sealed class JournalViews(JournalSession session, JournalQuery query)
             throw new JournalException(new Problem(
                 JournalException.Missing, $"There is no such persistence id in the journal in bucket '{journal.Bucket}'."));
         var position = hasMore ? events[^1].SequenceNr : Math.Max(after, highest);
-        return PageOf(events.Select(stored => ShownRecord.Of(offset: null, id, stored, query.MaxBytes)), position, highest);
+        return PageOf(events.Select(stored => ShownRecords.Of(offset: null, id, stored, query.MaxBytes)), position, highest);
     }
 
-    private async Task<JournalPage> EventsIn(JournalReader journal, Key index)
+    private async Task<JournalPage<ShownRecord>> EventsIn(JournalReader journal, Key index)
     {
         if (index == JournalKeys.AllEvents && !journal.Layout.IndexesAll)
             throw JournalException.Wrong("This journal was created with all-events = off, so name an id or a tag.");
@@ -135,23 +129,10 @@ internal sealed class JournalViews(JournalSession session, JournalQuery query)
         var rest = new Queue<ListedEvent>(entries);
         var found = await journal.Fetch(index, rest, query.Limit, PageBytes);
         return PageOf(
-            found.Select(one => ShownRecord.Of(one.Entry.Offset, one.Entry.Id, one.Event, query.MaxBytes)),
+            found.Select(one => ShownRecords.Of(one.Entry.Offset, one.Entry.Id, one.Event, query.MaxBytes)),
             rest.TryPeek(out var next) ? next.Entry.Offset - 1 : reached, last);
     }
 
-    private static JournalPage PageOf(IEnumerable<ShownRecord> events, long position, long end) =>
+    private static JournalPage<ShownRecord> PageOf(IEnumerable<ShownRecord> events, long position, long end) =>
         new([.. events], position < end ? $"{position}" : null) { Position = position, End = end };
-}
-
-/// <param name="Items">The rows. There may be none although more follow.</param>
-/// <param name="Next">The <c>after</c> of the next page; null after the last.</param>
-internal sealed record JournalPage(List<object> Items, string? Next)
-{
-    public int Schema { get; } = 1;
-
-    /// <summary>In a list of events, the offset or sequence number that it has reached.</summary>
-    public long? Position { get; init; }
-
-    /// <summary>In a list of events, the last one that exists.</summary>
-    public long? End { get; init; }
 }

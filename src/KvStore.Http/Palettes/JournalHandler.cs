@@ -1,4 +1,5 @@
 using Akka.Actor;
+using KvStore.Http.Contracts.Journals;
 using KvStore.Http.Journals;
 using KvStore.Node.Actors;
 using KvStore.Ports.Keys;
@@ -37,7 +38,7 @@ internal sealed class JournalHandler : CommandHandlerActor
         });
         Receive<Followed>(read =>
         {
-            read.Client.Tell(read.Page.Items.Cast<ShownRecord>().Select(LineOf).ToList());
+            read.Client.Tell(read.Page.Items.Select(LineOf).ToList());
             read.Query["after"] = $"{read.Page.Position}";
             read.Query["last"] = null;
             Follow(read.Command, read.Query, read.Client);
@@ -64,11 +65,11 @@ internal sealed class JournalHandler : CommandHandlerActor
         return new CommandResponse(ResponseLines.OneLine(string.Join("  ", cells.Where(cell => cell.Length > 0))), final: false);
     }
 
-    private static List<CommandResponse> LinesOf(JournalPage page)
+    private static List<CommandResponse> LinesOf<TRow>(JournalPage<TRow> page)
     {
         var more = page.Next is null ? "" : $"more with -a {page.Next}";
-        return page.Items is [ShownRecord, ..]
-            ? [.. page.Items.Cast<ShownRecord>().Select(LineOf), new CommandResponse(more)]
+        return page.Items is IReadOnlyList<ShownRecord> { Count: > 0 } records
+            ? [.. records.Select(LineOf), new CommandResponse(more)]
             : ResponseLines.Of(Results.Json(new { found = page.Items }), last: more);
     }
 
@@ -79,14 +80,14 @@ internal sealed class JournalHandler : CommandHandlerActor
         return new(ResponseLines.OneLine(cause.Message));
     }
 
-    private void Serve(string name, Func<JournalViews, Task<JournalPage>> list) => Process(name, (command, given) =>
+    private void Serve<TRow>(string name, Func<JournalViews, Task<JournalPage<TRow>>> list) => Process(name, (command, given) =>
         Counted(list(ViewsFor(command, QueryOf(given.ArgumentValues)))).PipeTo(Sender, success: LinesOf, failure: ErrorOf));
 
     private void Follow(Command command, Dictionary<string, string?> query, IActorRef client) =>
         Counted(ViewsFor(command, query).Events())
             .PipeTo(Self, client, success: page => new Followed(command, query, client, page), failure: ErrorOf);
 
-    private async Task<JournalPage> Counted(Task<JournalPage> read)
+    private async Task<JournalPage<TRow>> Counted<TRow>(Task<JournalPage<TRow>> read)
     {
         var tally = _spaces.Gateway.Requests.ConsoleJournals;
         try
@@ -107,6 +108,7 @@ internal sealed class JournalHandler : CommandHandlerActor
         new JournalSession(_spaces, ConsoleAccounts.LoginOf(command), CancellationToken.None),
         new JournalQuery(name => query.GetValueOrDefault(name)));
 
-    private sealed record Followed(Command Command, Dictionary<string, string?> Query, IActorRef Client, JournalPage Page)
+    private sealed record Followed(
+        Command Command, Dictionary<string, string?> Query, IActorRef Client, JournalPage<ShownRecord> Page)
         : INoSerializationVerificationNeeded, Akka.Event.IDeadLetterSuppression;
 }

@@ -1,6 +1,8 @@
 using System.Text.Json;
 using Akka.Actor;
 using KvStore.Http.Api;
+using KvStore.Http.Contracts;
+using KvStore.Http.Contracts.Outcomes;
 using Microsoft.AspNetCore.Http;
 using Petabridge.Cmd;
 
@@ -18,10 +20,17 @@ internal static class ResponseLines
     /// <param name="last">A line after the others; empty for none.</param>
     public static List<CommandResponse> Of(IResult answer, string except = "", string last = "")
     {
-        var body = JsonSerializer.SerializeToElement(((IValueHttpResult)answer).Value, JsonSerializerOptions.Web);
+        var value = ((IValueHttpResult)answer).Value;
+        var body = JsonSerializer.SerializeToElement(value, ApiJson.Options);
         if (answer is IStatusCodeHttpResult { StatusCode: { } status } && status >= StatusCodes.Status400BadRequest)
-            return [ConsoleAccounts.Error(MessageOf(body), isUnknown: status >= StatusCodes.Status500InternalServerError)];
-        if (IsUnconfirmed(body)) return [ConsoleAccounts.Error(MessageOf(body), isUnknown: true)];
+        {
+            var message = AnyError.In(body.GetRawText()).Message ?? body.ToString();
+            return [ConsoleAccounts.Error(message, isUnknown: status >= StatusCodes.Status500InternalServerError)];
+        }
+
+        // A completed ring change has a message only if members have not confirmed the change.
+        if (value is ChangeResponse { Outcome: DoneResponse.Done, Message.Length: > 0 } unconfirmed)
+            return [ConsoleAccounts.Error(unconfirmed.Message, isUnknown: true)];
         var lines = Lines(body, except).Select(line => new CommandResponse(line, final: false));
         return [.. lines, last.Length > 0 ? new CommandResponse(last) : CommandResponse.Empty];
     }
@@ -44,14 +53,6 @@ internal static class ResponseLines
                 ? TimeoutMiddleware.Words(isRead)
                 : $"{problem.Message} {TimeoutMiddleware.Words(isRead)}",
             isUnknown: !isRead)];
-
-    /// <summary>A completed ring change has a message only if members have not confirmed the change.</summary>
-    private static bool IsUnconfirmed(JsonElement body) =>
-        body.TryGetProperty("outcome", out var outcome) && outcome.ValueEquals("done")
-        && body.TryGetProperty("message", out var message) && message.GetString() is { Length: > 0 };
-
-    private static string MessageOf(JsonElement body) =>
-        body.TryGetProperty("message", out var message) ? message.ToString() : body.ToString();
 
     private static IEnumerable<string> Lines(JsonElement body, string except)
     {

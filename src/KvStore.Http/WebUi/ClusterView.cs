@@ -4,8 +4,10 @@ using KvStore.Core.Coordination;
 using KvStore.Core.Identity;
 using KvStore.Core.Placement;
 using KvStore.Http.Api;
+using KvStore.Http.Contracts.Status;
 using KvStore.Http.WebUi.History;
 using KvStore.Http.WebUi.Playing;
+using KvStore.Http.WebUi.Responses;
 using KvStore.Node;
 using KvStore.Node.Accounts;
 using KvStore.Node.Clocks;
@@ -50,27 +52,21 @@ internal sealed class ClusterView
         var rights = login.Rights;
         var safety = _node.Safety;
         var playground = rights.Allows(Access.Of(Role.Admin)) ? _playground : null;
-        return WebUiResponses.Of(new
-        {
-            self = _node.Settings.Id,
-            version = Release.Version,
-            now = _clock.Now,
-            account = new
-            {
-                name = login.Account,
-                role = rights.Role.Name(),
-                mayReadSlowLog = SlowLogView.Rule.Refusal(login, namedAccount: null) is null,
-            },
-            ring = epoch == $"{ring.Cluster}/{ring.Epoch}" ? null : Shown(ring, rights),
-            nodes = ring.Members.Select(member => Shown(member.Id, member.Id == looked)),
-            remainingSeconds = _node.Moves.Measure().RemainingSeconds,
-            safety = new { level = safety.Label, safety.Summary, safety.Problems },
-            backups = _node.Backups.Select(Shown),
-            history = _history.ChangesSince(historyCursor),
-            sites = _sites.Show(ring),
-            network = playground?.ShowNetwork(),
-            playground = playground?.Show(member => _node.IsReachable(member) && !_reports.Of(member).IsSilent),
-        });
+        var mayReadSlowLog = SlowLogView.Rule.Refusal(login, namedAccount: null) is null;
+        return WebUiResponses.Of(new ClusterResponse(
+            Self: _node.Settings.Id,
+            Version: Release.Version,
+            Now: _clock.Now,
+            Account: new ClusterResponse.Login(login.Account, rights.Role.Name(), mayReadSlowLog),
+            Ring: epoch == $"{ring.Cluster}/{ring.Epoch}" ? null : Shown(ring, rights),
+            Nodes: [.. ring.Members.Select(member => Shown(member.Id, member.Id == looked))],
+            RemainingSeconds: _node.Moves.Measure().RemainingSeconds,
+            Safety: new ClusterResponse.Condition(safety.Label, safety.Summary, safety.Problems),
+            Backups: [.. _node.Backups.Select(Shown)],
+            History: _history.ChangesSince(historyCursor),
+            Sites: _sites.Show(ring),
+            Network: playground?.ShowNetwork(),
+            Playground: playground?.Show(member => _node.IsReachable(member) && !_reports.Of(member).IsSilent)));
     }
 
     public async Task<IResult> OwnReport() =>
@@ -79,59 +75,55 @@ internal sealed class ClusterView
     /// <summary>Adds to the history what has changed in the ring and among its members. It sends no message.</summary>
     public void RecordEvents() => _history.Observe(() => ClusterCondition.Of(_node));
 
-    private static object Shown(BackupStatus backup) => new
-    {
-        backup.Name,
-        from = backup.RestorableFrom?.ToUnixTimeMilliseconds(),
-        through = backup.RestorableThrough?.ToUnixTimeMilliseconds(),
-        backup.AgeSeconds,
-        stalled = backup.IsStalled,
-        lost = backup.IsLost,
-        backup.Summary,
-        backup.Remedy,
-    };
+    private static ClusterResponse.Backup Shown(BackupStatus backup) => new(
+        Name: backup.Name,
+        From: backup.RestorableFrom?.ToUnixTimeMilliseconds(),
+        Through: backup.RestorableThrough?.ToUnixTimeMilliseconds(),
+        AgeSeconds: backup.AgeSeconds,
+        Stalled: backup.IsStalled,
+        Lost: backup.IsLost,
+        Summary: backup.Summary,
+        Remedy: backup.Remedy);
 
-    private object Shown(NodeId member, bool withHeartbeats)
+    private ClusterResponse.Member Shown(NodeId member, bool withHeartbeats)
     {
         var (report, silent) = _reports.Of(member);
-        return new
-        {
-            reachable = _node.IsReachable(member),
-            silent,
-            slow = _node.ReportedSlowReasonOf(member)?.Describe() ?? "",
-            http = _node.DescriptionOf(member)?.Http ?? "",
-            report = report is Report whole && !withHeartbeats ? whole with { Heartbeats = [] } : report,
-        };
+        return new ClusterResponse.Member(
+            Reachable: _node.IsReachable(member),
+            Silent: silent,
+            Slow: _node.ReportedSlowReasonOf(member)?.Describe() ?? "",
+            Http: _node.DescriptionOf(member)?.Http ?? "",
+            Report: report is Report whole && !withHeartbeats ? whole with { Heartbeats = [] } : report);
     }
 
-    private static object Shown(Ring ring, Rights rights)
+    private static ShownRing Shown(Ring ring, Rights rights)
     {
         var places = ring.Members.Index().ToDictionary(member => member.Item.Id, member => member.Index);
         var lists = ring.Partitions.Select(partition => ring.PreferenceList(partition, ring.Replicas)).ToList();
         var quorum = ring.InForce(ring.Buckets.Find(BucketName.Default)!.Quorum);
-        return new
-        {
-            cluster = ring.Cluster.ToString(),
-            epoch = ring.Epoch,
-            replicas = ring.Replicas,
-            changing = ring.IsChanging,
-            quorum = new { quorum.N, quorum.R, quorum.W },
-            members = ring.Members.Select(
-                member => new { member.Id, member.Address, member.Rack, status = member.Status.ToString().ToLowerInvariant() }),
-            buckets = ring.Buckets.Definitions.Where(bucket => rights.MayRead(bucket.Name)).Select(
-                bucket => new { name = bucket.Name.Value, strong = bucket.IsStrong, spare = SpareCopies(ring, bucket) }),
-            databases = Databases.Names.Except(ring.Buckets.Definitions.Select(bucket => bucket.Name))
-                .Where(name => ring.Buckets.Find(name) is not null && rights.MayRead(name)).Select(name => name.Value),
-            owners = lists.Select(list => list.Primaries.Select(primary => places[primary])),
-            moves = lists.Where(list => list.IsMoving || ring.PhaseOf(list.Partition) == MovePhase.Waiting).Select(list => new
-            {
-                partition = list.Partition.Value,
-                begun = list.IsMoving,
-                from = list.OldPrimaries.Select(primary => places[primary]),
-                to = ring.NextPrimaries(list.Partition).Select(primary => places[primary]),
-            }),
-            moved = ring.Phases.Count(phase => phase == MovePhase.Done),
-        };
+        var members = ring.Members.Select(
+            member => new ShownRing.Member(member.Id, member.Address, member.Rack, member.Status.ToString().ToLowerInvariant()));
+        var buckets = ring.Buckets.Definitions.Where(bucket => rights.MayRead(bucket.Name))
+            .Select(bucket => new ShownRing.Bucket(bucket.Name.Value, bucket.IsStrong, SpareCopies(ring, bucket)));
+        var databases = Databases.Names.Except(ring.Buckets.Definitions.Select(bucket => bucket.Name))
+            .Where(name => ring.Buckets.Find(name) is not null && rights.MayRead(name));
+        var moves = lists.Where(list => list.IsMoving || ring.PhaseOf(list.Partition) == MovePhase.Waiting)
+            .Select(list => new ShownRing.Move(
+                list.Partition.Value, list.IsMoving, PlacesOf(list.OldPrimaries), PlacesOf(ring.NextPrimaries(list.Partition))));
+        return new ShownRing(
+            Cluster: ring.Cluster.ToString(),
+            Epoch: ring.Epoch,
+            Replicas: ring.Replicas,
+            Changing: ring.IsChanging,
+            Quorum: new NodeStatus.QuorumSizes(quorum.N, quorum.R, quorum.W),
+            Members: [.. members],
+            Buckets: [.. buckets],
+            Databases: [.. databases.Select(name => name.Value)],
+            Owners: [.. lists.Select(list => PlacesOf(list.Primaries))],
+            Moves: [.. moves],
+            Moved: ring.Phases.Count(phase => phase == MovePhase.Done));
+
+        int[] PlacesOf(IEnumerable<NodeId> nodes) => [.. nodes.Select(node => places[node])];
     }
 
     /// <summary>Returns the number of a key's primaries that can be down while reads and writes still succeed.</summary>

@@ -3,6 +3,7 @@ using KvStore.Core.Accounts;
 using KvStore.Core.Identity;
 using KvStore.Core.Placement;
 using KvStore.Http.Api;
+using KvStore.Http.WebUi.Responses;
 using KvStore.Ports.Keys;
 using Microsoft.AspNetCore.Http;
 
@@ -49,14 +50,12 @@ internal static class KeySearch
             keys.RemoveAll(key => ScanPosition.Of(rules.TokenOf(key)) >= end);
             next = end;
         }
-        return WebUiResponses.Of(new
-        {
-            keys = keys.ConvertAll(key => Convert.ToHexStringLower(key.Span)),
-            next = next?.ToString(),
-            searched = (double)(next?.Value ?? ScanPosition.MaxValue) / ScanPosition.MaxValue,
-        });
+        return WebUiResponses.Of(new KeySearchResponse(
+            Keys: keys.ConvertAll(key => Convert.ToHexStringLower(key.Span)),
+            Next: next?.ToString(),
+            Searched: (double)(next?.Value ?? ScanPosition.MaxValue) / ScanPosition.MaxValue));
     }
 
     private static IResult Wrong(string why) =>
-        WebUiResponses.Refused(StatusCodes.Status400BadRequest, $"{why} Nothing was done.");
+        ApiResults.Refused(StatusCodes.Status400BadRequest, $"{why} Nothing was done.");
 }

@@ -2,6 +2,7 @@ using System.Collections.Immutable;
 using KvStore.Core.Identity;
 using KvStore.Core.Placement;
 using KvStore.Core.Sites;
+using KvStore.Http.WebUi.Responses;
 using KvStore.Node;
 
 namespace KvStore.Http.WebUi;
@@ -15,7 +16,7 @@ internal sealed class SiteView(KvNode node)
     private volatile Analysis? _last;
 
     /// <summary>Returns the sites in the order of preference, or null for a ring without sites.</summary>
-    public object? Show(Ring ring)
+    public ShownSites? Show(Ring ring)
     {
         if (!ring.HasSites) return null;
         var reachable = ring.Members.Select(member => member.Id).Where(node.IsReachable).ToHashSet();
@@ -23,18 +24,13 @@ internal sealed class SiteView(KvNode node)
         if (_last is not { } analysis || !ReferenceEquals(analysis.Ring, ring) || !analysis.Reachable.SetEquals(reachable)
             || !analysis.Impaired.SetEquals(impaired))
             _last = analysis = new Analysis(ring, reachable, impaired, SiteLoss.Of(ring, reachable.Contains, impaired));
-        return new
-        {
-            ordered = analysis.Losses.Select(loss => new
-            {
-                name = loss.Site,
-                harmless = loss.IsHarmless,
-                ifLost = loss.Summary,
-                roundTrip = reachable.Where(member => ring.SiteOf(member) == loss.Site)
-                    .Select(member => node.Distances.RoundTripTo(member).TotalMicroseconds).DefaultIfEmpty().Max(),
-            }),
-            warnings = SiteRules.Warnings(ring),
-        };
+        var ordered = analysis.Losses.Select(loss => new ShownSites.Site(
+            Name: loss.Site,
+            Harmless: loss.IsHarmless,
+            IfLost: loss.Summary,
+            RoundTrip: reachable.Where(member => ring.SiteOf(member) == loss.Site)
+                .Select(member => node.Distances.RoundTripTo(member).TotalMicroseconds).DefaultIfEmpty().Max()));
+        return new ShownSites([.. ordered], [.. SiteRules.Warnings(ring)]);
     }
 
     private sealed record Analysis(

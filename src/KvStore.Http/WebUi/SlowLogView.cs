@@ -1,5 +1,6 @@
 using KvStore.Core.Identity;
 using KvStore.Http.Api;
+using KvStore.Http.WebUi.Responses;
 using KvStore.Node;
 using Microsoft.AspNetCore.Http;
 using static KvStore.Wire.ReportProtocol;
@@ -22,18 +23,18 @@ internal static class SlowLogView
         var members = node.Ring.Members.Select(member => member.Id).ToList();
         if (!string.IsNullOrEmpty(only)) members.RemoveAll(member => member.ToString() != only);
         if (members.Count == 0)
-            return WebUiResponses.Refused(
+            return ApiResults.Refused(
                 StatusCodes.Status404NotFound, "That node is not in the ring. Nothing was read. Choose another node.");
         var perNode = Math.Clamp(MaxCommands / members.Count, 1, MaxSlowCommands);
         var nodes = await Task.WhenAll(members.Select(member => Read(node, member, perNode)));
-        return WebUiResponses.Of(new { perNode, nodes });
+        return WebUiResponses.Of(new SlowLogResponse(perNode, nodes));
     }
 
-    private static async Task<object> Read(KvNode node, NodeId member, int count)
+    private static async Task<SlowLogResponse.Member> Read(KvNode node, NodeId member, int count)
     {
         var reported = await ReplyOf(node, member, new AskReport(node.Settings.Id) { SlowCommands = count });
         var state = reported?.SlowLog is null ? "no answer" : "read";
-        return new { id = member, state, reported?.SlowLog?.SlowerThan, commands = reported?.SlowLog?.Commands ?? [] };
+        return new SlowLogResponse.Member(member, state, reported?.SlowLog?.SlowerThan, reported?.SlowLog?.Commands ?? []);
     }
 
     private static async Task<Reported?> ReplyOf(KvNode node, NodeId member, AskReport ask)

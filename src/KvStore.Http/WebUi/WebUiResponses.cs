@@ -1,14 +1,16 @@
 using System.Text.Json;
 using System.Text.Json.Serialization;
 using KvStore.Core.Identity;
+using KvStore.Http.Api;
+using KvStore.Http.Contracts.Outcomes;
 using Microsoft.AspNetCore.Http;
 
 namespace KvStore.Http.WebUi;
 
-/// <summary>Builds the web UI's JSON responses. Site/types.d.ts declares their types.</summary>
+/// <summary>Builds the web UI's JSON responses. Responses and Site/types.d.ts declare their types.</summary>
 internal static class WebUiResponses
 {
-    private static readonly JsonSerializerOptions Options = new(JsonSerializerDefaults.Web)
+    public static readonly JsonSerializerOptions Options = new(JsonSerializerDefaults.Web)
     {
         Converters = { new AsText<NodeId>(), new AsText<RingEpoch>() },
     };
@@ -16,13 +18,9 @@ internal static class WebUiResponses
     public static IResult Of(object? value) =>
         Results.Text(JsonSerializer.SerializeToUtf8Bytes(value, Options), "application/json; charset=utf-8");
 
-    public static IResult Done(string message) => Results.Json(new { schema = 1, outcome = "done", message });
+    public static IResult Done(string message) => ApiResults.Of(new PlayResponse(DoneResponse.Done, message));
 
-    public static IResult Refused(int status, string message) =>
-        Results.Json(new { schema = 1, outcome = "refused", message }, statusCode: status);
-
-    public static IResult Unknown(string message) =>
-        Results.Json(new { schema = 1, outcome = "unknown", message }, statusCode: StatusCodes.Status504GatewayTimeout);
+    public static IResult Unknown(string message) => ApiResults.Unknown(StatusCodes.Status504GatewayTimeout, message);
 
     private sealed class AsText<T> : JsonConverter<T>
         where T : struct

@@ -1,4 +1,6 @@
 using System.Net;
+using KvStore.Http.Contracts;
+using KvStore.Http.Contracts.Outcomes;
 using KvStore.Ports.Settings;
 using Microsoft.AspNetCore.Http;
 
@@ -92,6 +94,6 @@ internal sealed class SameOriginMiddleware(bool isLoopback, string? publicName, 
     private static Task Refuse(HttpContext context, string message)
     {
         context.Response.StatusCode = StatusCodes.Status403Forbidden;
-        return context.Response.WriteAsJsonAsync(new { schema = 1, outcome = "refused", message });
+        return context.Response.WriteAsJsonAsync(ErrorResponse.Refused(message), ApiJson.Options);
     }
 }

@@ -5,7 +5,7 @@ using KvStore.Redis.Commands.Streams;
 
 namespace KvStore.Redis.Commands.Calls;
 
-/// <summary>The JSON field names of a member, shared by the HTTP API and kv.</summary>
+/// <summary>The JSON field names of a member in the output of kv. They equal those of the HTTP API.</summary>
 internal static class MemberJsonNames
 {
     /// <summary>

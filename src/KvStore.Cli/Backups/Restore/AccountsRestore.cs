@@ -1,9 +1,11 @@
-using System.Text.Json;
 using KvStore.Backups.Full;
 using KvStore.Cli.Accounts;
 using KvStore.Cli.Commands;
 using KvStore.Cli.Nodes;
 using KvStore.Cli.Output;
+using KvStore.Http.Contracts;
+using KvStore.Http.Contracts.Accounts;
+using KvStore.Http.Contracts.Restore;
 using KvStore.Wire;
 
 namespace KvStore.Cli.Backups.Restore;
@@ -32,14 +34,14 @@ internal static class AccountsRestore
         {
             var answer = await Apply(manifest, context);
             var outcome = Json.OutcomeOf(HttpVerb.IsAppliedEverywhere(answer));
-            return End(outcome, $"done: the accounts are restored, from ring {answer.Text("epoch")} on", answer);
+            return End(outcome, $"done: the accounts are restored, from ring {answer.Epoch} on", answer);
         }
         catch (OperationCanceledException)
         {
             throw new CliException(ExitCode.Unknown, "stopped; the accounts may or may not be restored. Run the command again.");
         }
 
-        int End(string outcome, string message, JsonElement? answer)
+        int End(string outcome, string message, AccountChangeResponse? answer)
         {
             if (context.WantsJson)
                 Json.Write(new
@@ -48,9 +50,9 @@ internal static class AccountsRestore
                     outcome,
                     message,
                     backup = manifest.Name,
-                    accounts = plan.Items("accounts"),
+                    accounts = Json.AsInApi(plan.Accounts),
                     revoked_certificates = saved.Revoked.Length,
-                    unconfirmed = answer?.Items("unconfirmed") ?? [],
+                    unconfirmed = answer?.Unconfirmed ?? [],
                     warnings,
                 });
             else Console.WriteLine(message);
@@ -59,26 +61,27 @@ internal static class AccountsRestore
     }
 
     /// <summary>Returns what would happen to each account. It changes nothing.</summary>
-    public static Task<JsonElement> Plan(BackupManifest manifest, VerbContext context) =>
-        Post($"{Route}/plan", manifest, context);
+    public static Task<AccountsPlanResponse> Plan(BackupManifest manifest, VerbContext context) =>
+        Post<AccountsPlanResponse>($"{Route}/plan", manifest, context);
 
-    public static Task<JsonElement> Apply(BackupManifest manifest, VerbContext context) => Post(Route, manifest, context);
+    public static Task<AccountChangeResponse> Apply(BackupManifest manifest, VerbContext context) =>
+        Post<AccountChangeResponse>(Route, manifest, context);
 
     /// <summary>Prints the plan and its warnings, and returns the warnings.</summary>
-    public static List<string> Show(BackupManifest manifest, JsonElement plan, TextWriter output)
+    public static List<string> Show(BackupManifest manifest, AccountsPlanResponse plan, TextWriter output)
     {
         var saved = manifest.Ring.Accounts;
         output.WriteLine(
             $"backup {manifest.Name} has {ProgressLine.Count(saved.Accounts.Length, "account")} "
             + $"and {ProgressLine.Count(saved.Revoked.Length, "revoked certificate")}");
         var table = new TextTable("account", "action");
-        foreach (var account in plan.Items("accounts")) table.Add(account.Text("name"), account.Text("action"));
+        foreach (var account in plan.Accounts) table.Add(account.Name, account.Action);
         table.Write(output);
         List<string> warnings =
         [
-            .. from account in plan.Items("accounts")
-               from key in account.Items("unusable_access_keys")
-               select CredentialCommands.Unusable(account.Text("name"), key.ToString()),
+            .. from account in plan.Accounts
+               from key in account.UnusableAccessKeys
+               select CredentialCommands.Unusable(account.Name, key),
         ];
         if (!saved.IsUsableAdmin(saved.Default))
             warnings.Add(
@@ -87,10 +90,11 @@ internal static class AccountsRestore
         return warnings;
     }
 
-    private static async Task<JsonElement> Post(string path, BackupManifest manifest, VerbContext context)
+    private static async Task<T> Post<T>(string path, BackupManifest manifest, VerbContext context)
+        where T : ApiResponse
     {
         using var node = (await context.Cluster.AnyNode(context.Cancelled)).Endpoint;
         var body = new ByteArrayContent(WireCodec.EncodeAccounts(manifest.Ring.Accounts));
-        return await node.Send(HttpMethod.Post, path, body, context.Cancelled);
+        return await node.Send<T>(HttpMethod.Post, path, body, context.Cancelled);
     }
 }

@@ -1,8 +1,7 @@
-using System.Text.Json;
 using KvStore.Backups.Full;
 using KvStore.Cli.Commands;
 using KvStore.Cli.Nodes;
-using KvStore.Cli.Output;
+using KvStore.Http.Contracts.Restore;
 
 namespace KvStore.Cli.Backups.Restore;
 
@@ -18,9 +17,9 @@ internal sealed class AccountsStep
     private readonly bool _isRepeat;
 
     /// <summary>Null if the restore leaves the accounts alone.</summary>
-    private readonly JsonElement? _plan;
+    private readonly AccountsPlanResponse? _plan;
 
-    private AccountsStep(BackupManifest manifest, VerbContext context, bool isRepeat, JsonElement? plan)
+    private AccountsStep(BackupManifest manifest, VerbContext context, bool isRepeat, AccountsPlanResponse? plan)
     {
         _manifest = manifest;
         _context = context;
@@ -56,7 +55,7 @@ internal sealed class AccountsStep
     public async Task<int> Run()
     {
         if (_plan is not { } plan) return ExitCode.Done;
-        if (_isRepeat) return plan.Is("missing") ? ReportMissing() : ExitCode.Done;
+        if (_isRepeat) return plan.Missing == true ? ReportMissing() : ExitCode.Done;
         try
         {
             var answer = await AccountsRestore.Apply(_manifest, _context);

@@ -2,7 +2,6 @@ using System.Diagnostics;
 using System.Text.Json;
 using KvStore.Backups.Restore;
 using KvStore.Cli.Nodes;
-using KvStore.Cli.Output;
 using KvStore.Core.Buckets;
 using KvStore.Core.Calls;
 using KvStore.Core.Identity;
@@ -11,6 +10,11 @@ using KvStore.Core.Placement;
 using KvStore.Core.RollingUpgrade;
 using KvStore.Core.SortedRows;
 using KvStore.DynamoDb.Tables.Restoring;
+using KvStore.Http.Contracts;
+using KvStore.Http.Contracts.Outcomes;
+using KvStore.Http.Contracts.Restore;
+using KvStore.Http.Contracts.Tables;
+using KvStore.Transfer.Tables;
 using KvStore.Wire;
 
 namespace KvStore.Cli.Backups.Restore;
@@ -30,7 +34,7 @@ internal sealed class TargetCluster : IDisposable
     private TargetCluster(FailoverClient nodes) => _nodes = nodes;
 
     /// <summary>Whether acknowledged writes survive a power failure.</summary>
-    public bool SyncsEveryWrite => _nodes.Status.Text("sync") == "group";
+    public bool SyncsEveryWrite => _nodes.Status.Sync == "group";
 
     /// <summary>
     /// The nodes' time at the last <see cref="Describe"/>. Nodes of release 0.5.0 send none, so with them it is this machine's.
@@ -41,7 +45,7 @@ internal sealed class TargetCluster : IDisposable
     public long WallMilliseconds => (Time + Stopwatch.GetElapsedTime(_describedAt)).ToUnixTimeMilliseconds();
 
     /// <summary>Whether a table can stay in the status CREATING until it has all its items.</summary>
-    public bool HidesUnfinishedTables => Version7.HidesUnfinishedTables(_nodes.Status.Number("level"));
+    public bool HidesUnfinishedTables => Version7.HidesUnfinishedTables(_nodes.Status.Level);
 
     public static async Task<TargetCluster> Open(ClusterAccess cluster, CancellationToken cancelled) =>
         new(await FailoverClient.Open(cluster, Timeout, cancelled));
@@ -50,52 +54,49 @@ internal sealed class TargetCluster : IDisposable
     /// <param name="cancelled">Cancels the request.</param>
     public async Task<TargetState> Describe(bool whole, CancellationToken cancelled)
     {
-        var reply = await Insist(endpoint => endpoint.Send(HttpMethod.Get, $"/v1/restore?whole={whole}", cancelled), cancelled);
-        Time = reply.TryGetProperty("time", out var time)
-            ? DateTimeOffset.FromUnixTimeMilliseconds(time.GetInt64())
-            : DateTimeOffset.UtcNow;
+        var reply = await Get<RestoreTargetResponse>($"/v1/restore?whole={whole}", cancelled);
+        Time = reply.Time is { } time ? DateTimeOffset.FromUnixTimeMilliseconds(time) : DateTimeOffset.UtcNow;
         _describedAt = Stopwatch.GetTimestamp();
         return new TargetState(
-            WireCodec.DecodeRing(reply.GetProperty("ring").GetBytesFromBase64()), reply.Number("value_bytes"),
-            reply.Text("bucket_with_keys"), RestoreMarker.Read(reply.GetProperty("note").GetBytesFromBase64()));
+            WireCodec.DecodeRing(reply.Ring), reply.ValueBytes, reply.BucketWithKeys ?? "",
+            RestoreMarker.Read(reply.Note.ToArray()));
     }
 
     public Task Change(BucketChange change, CancellationToken cancelled) =>
-        Post(_nodes.Current, "/v1/restore/buckets", RestoreCodec.Encode(change), cancelled);
+        Post<DoneResponse>(_nodes.Current, "/v1/restore/buckets", RestoreCodec.Encode(change), cancelled);
 
     public async Task<OutcomeCounts> Write(BucketName bucket, RestoreBatch batch, CancellationToken cancelled)
     {
         var body = RestoreCodec.Encode(batch);
-        var reply = await Insist(
-            endpoint => Post(endpoint, $"/v1/restore/keys?bucket={Uri.EscapeDataString(bucket.Value)}", body, cancelled),
-            cancelled);
-        return new OutcomeCounts(reply.Number("restored"), reply.Number("replaced"), reply.Number("kept"));
+        var path = $"/v1/restore/keys?bucket={Uri.EscapeDataString(bucket.Value)}";
+        var reply = await _nodes.Insist(endpoint => Post<RestoreBatchResponse>(endpoint, path, body, cancelled), cancelled);
+        return new OutcomeCounts(reply.Restored, reply.Replaced, reply.Kept);
     }
 
     public Task Write(WriteRows rows, CancellationToken cancelled)
     {
         var body = rows.Encode().ToArray();
-        return Insist(endpoint => Post(endpoint, "/v1/restore/rows", body, cancelled), cancelled);
+        return _nodes.Insist(endpoint => Post<DoneResponse>(endpoint, "/v1/restore/rows", body, cancelled), cancelled);
     }
 
     public async Task<OutcomeCounts> Write(ItemBatch batch, CancellationToken cancelled)
     {
         var body = batch.Encode().ToArray();
-        var reply = await Insist(endpoint => Post(endpoint, "/v1/restore/items", body, cancelled), cancelled);
-        return new OutcomeCounts(reply.Number("restored"), reply.Number("replaced"), reply.Number("kept"));
+        var reply = await _nodes.Insist(
+            endpoint => Post<RestoreBatchResponse>(endpoint, "/v1/restore/items", body, cancelled), cancelled);
+        return new OutcomeCounts(reply.Restored, reply.Replaced, reply.Kept);
     }
 
     public async Task<ExistingJournal> JournalIn(BucketName bucket, CancellationToken cancelled)
     {
         var path = $"/v1/restore/journal?bucket={Uri.EscapeDataString(bucket.Value)}";
-        var reply = await Insist(endpoint => endpoint.Send(HttpMethod.Get, path, cancelled), cancelled);
-        return new ExistingJournal(
-            reply.GetProperty("marker").GetBytesFromBase64(), reply.Is("unused"), reply.Text("restored_from"));
+        var reply = await Get<RestoreJournalResponse>(path, cancelled);
+        return new ExistingJournal(reply.Marker, reply.Unused, reply.RestoredFrom);
     }
 
     /// <summary>Whether a bucket, which must exist, has a key other than a journal's marker.</summary>
     public async Task<bool> HasKeys(BucketName bucket, CancellationToken cancelled) =>
-        (await Occupation("bucket", bucket.Value, cancelled)).Is("occupied");
+        (await Occupation("bucket", bucket.Value, cancelled)).Occupied;
 
     public async Task<bool> HasTable(string name, CancellationToken cancelled) =>
         await CreationTimeOf(name, cancelled) is not null;
@@ -104,15 +105,14 @@ internal sealed class TargetCluster : IDisposable
     public async Task<long?> CreationTimeOf(string table, CancellationToken cancelled)
     {
         var reply = await Occupation("table", table, cancelled);
-        if (!reply.Is("occupied")) return null;
-        return reply.GetProperty("created_at").GetInt64();
+        return reply.CreatedAt;
     }
 
     /// <summary>Whether a restore has yet to finish a table, which must exist.</summary>
     public async Task<bool> IsUnfinished(string table, CancellationToken cancelled)
     {
-        var reply = await Insist(endpoint => endpoint.Send(HttpMethod.Get, $"/v1/tables/{table}", cancelled), cancelled);
-        return reply.GetProperty("table").Text("TableStatus") == "CREATING";
+        var reply = await Get<TableResponse>($"/v1/tables/{table}", cancelled);
+        return TargetTable.IsCreatingIn(reply.Table);
     }
 
     public async Task<bool> HasItems(string table, CancellationToken cancelled)
@@ -121,9 +121,9 @@ internal sealed class TargetCluster : IDisposable
         do
         {
             var path = $"/v1/tables/{table}/items?limit=1&consistent=true&after={after}";
-            var page = await Insist(endpoint => endpoint.Send(HttpMethod.Get, path, cancelled), cancelled);
-            if (page.Items("items").Any()) return true;
-            after = page.Text("next");
+            var page = await Get<TableItemsResponse<JsonElement>>(path, cancelled);
+            if (page.Items.Count > 0) return true;
+            after = page.Next ?? "";
         }
         while (after.Length > 0);
         return false;
@@ -137,9 +137,9 @@ internal sealed class TargetCluster : IDisposable
         do
         {
             var path = $"/v1/tables?after={after}";
-            var page = await Insist(endpoint => endpoint.Send(HttpMethod.Get, path, cancelled), cancelled);
-            names.AddRange(page.Items("tables").Select(name => name.GetString()!));
-            after = page.Text("next");
+            var page = await Get<TableNamesResponse>(path, cancelled);
+            names.AddRange(page.Tables);
+            after = page.Next ?? "";
         }
         while (after.Length > 0);
         return names;
@@ -147,17 +147,19 @@ internal sealed class TargetCluster : IDisposable
 
     public void Dispose() => _nodes.Dispose();
 
-    private Task<JsonElement> Occupation(string kind, string name, CancellationToken cancelled)
+    private Task<OccupiedResponse> Occupation(string kind, string name, CancellationToken cancelled)
     {
         var path = $"/v1/restore/occupied?{kind}={Uri.EscapeDataString(name)}";
-        return Insist(endpoint => endpoint.Send(HttpMethod.Get, path, cancelled), cancelled);
+        return Get<OccupiedResponse>(path, cancelled);
     }
 
-    private static Task<JsonElement> Post(NodeHttpClient endpoint, string path, byte[] body, CancellationToken cancelled) =>
-        endpoint.Send(HttpMethod.Post, path, new ByteArrayContent(body), cancelled);
+    private static Task<T> Post<T>(NodeHttpClient endpoint, string path, byte[] body, CancellationToken cancelled)
+        where T : ApiResponse =>
+        endpoint.Send<T>(HttpMethod.Post, path, new ByteArrayContent(body), cancelled);
 
-    private Task<JsonElement> Insist(Func<NodeHttpClient, Task<JsonElement>> ask, CancellationToken cancelled) =>
-        _nodes.Insist(ask, cancelled);
+    private Task<T> Get<T>(string path, CancellationToken cancelled)
+        where T : ApiResponse =>
+        _nodes.Insist(endpoint => endpoint.Send<T>(HttpMethod.Get, path, cancelled), cancelled);
 }
 
 /// <param name="Ring">The ring, including its buckets.</param>

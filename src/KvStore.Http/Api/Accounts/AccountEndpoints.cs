@@ -1,4 +1,5 @@
 using KvStore.Core.Accounts;
+using KvStore.Http.Contracts.Accounts;
 using KvStore.Node;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Http;
@@ -14,12 +15,16 @@ internal static class AccountEndpoints
 
     public static void Map(IEndpointRouteBuilder routes, KvNode node)
     {
-        routes.MapRead("/v1/whoami", RouteRule.Read, WhoAmI);
-        routes.MapRead("/v1/accounts", RouteRule.Admin, _ => List(node));
-        routes.MapRead(Path, RouteRule.Admin with { AllowsOwner = true }, request => Show(node, NameIn(request)));
-        routes.MapWithBody(HttpMethods.Put, Path, Rule("account create"), request => Create(node, request));
-        routes.MapWithBody(HttpMethods.Patch, Path, Rule("account alter"), request => Alter(node, request));
-        routes.MapChange(HttpMethods.Delete, Path, Rule("account drop"), request => Drop(node, request));
+        routes.MapRead("/v1/whoami", RouteRule.Read, WhoAmI).Returns<WhoAmIResponse>();
+        routes.MapRead("/v1/accounts", RouteRule.Admin, _ => List(node)).Returns<AccountListResponse>();
+        routes.MapRead(Path, RouteRule.Admin with { AllowsOwner = true }, request => Show(node, NameIn(request)))
+            .Returns<AccountResponse>();
+        routes.MapWithBody(HttpMethods.Put, Path, Rule("account create"), request => Create(node, request))
+            .Reads<AccountRequest>().Returns<AccountChangeResponse>();
+        routes.MapWithBody(HttpMethods.Patch, Path, Rule("account alter"), request => Alter(node, request))
+            .Reads<AccountRequest>().Returns<AccountChangeResponse>();
+        routes.MapChange(HttpMethods.Delete, Path, Rule("account drop"), request => Drop(node, request))
+            .Returns<AccountChangeResponse>();
         CredentialEndpoints.Map(routes, node);
         RevocationEndpoints.Map(routes, node);
         AuditEndpoints.Map(routes, node);
@@ -35,33 +40,26 @@ internal static class AccountEndpoints
     {
         var login = RequestAccess.Of(request).Login;
         var rights = login.Rights;
-        return Results.Json(new
-        {
-            schema = 1,
-            name = login.Account,
-            role = rights.Role.Name(),
-            buckets = rights.Buckets.Patterns,
-            keys = rights.Keys.Patterns,
-            channels = rights.Channels.Patterns,
-            rules = StoredRules.Of(rights),
-        });
+        return ApiResults.Of(new WhoAmIResponse(
+            Name: login.Account,
+            Role: rights.Role.Name(),
+            Buckets: rights.Buckets.Patterns,
+            Keys: rights.Keys.Patterns,
+            Channels: rights.Channels.Patterns,
+            Rules: [.. StoredRules.Of(rights)]));
     }
 
-    private static IResult List(KvNode node) => Results.Json(new
-    {
-        schema = 1,
-        epoch = node.Ring.Epoch.ToString(),
-        accounts = node.Accounts.Catalogue.All.Select(account => AccountResponses.Shown(node, account)),
-    });
+    private static IResult List(KvNode node) => ApiResults.Of(new AccountListResponse(
+        node.Ring.Epoch.ToString(), [.. node.Accounts.Catalogue.All.Select(account => AccountResponses.Shown(node, account))]));
 
     private static IResult Show(KvNode node, string name) => node.Accounts.Catalogue.Find(name) is { } account
-        ? Results.Json(new { schema = 1, epoch = node.Ring.Epoch.ToString(), account = AccountResponses.Shown(node, account) })
-        : AccountResponses.Refused(
+        ? ApiResults.Of(new AccountResponse(node.Ring.Epoch.ToString(), AccountResponses.Shown(node, account)))
+        : ApiResults.RefusedChange(
             StatusCodes.Status404NotFound, "There is no account with this name. Nothing was changed. See kv account list.");
 
     private static async Task<IResult> Create(KvNode node, HttpRequest request)
     {
-        if (!(await JsonBody.Read<AccountRequest>(request, AccountRequest.Fields)).TryGet(out var asked, out var problem))
+        if (!(await JsonBody.Read<AccountRequest>(request, AccountRequestRules.Fields)).TryGet(out var asked, out var problem))
             return ValueResponses.Of(problem);
         if (asked.ProblemOf(NameIn(request), isNew: true) is { } invalid) return ValueResponses.Of(invalid);
         RequestAccess.Of(request).Detail = asked.Describe();
@@ -76,7 +74,7 @@ internal static class AccountEndpoints
 
     private static async Task<IResult> Alter(KvNode node, HttpRequest request)
     {
-        if (!(await JsonBody.Read<AccountRequest>(request, AccountRequest.Fields)).TryGet(out var asked, out var problem))
+        if (!(await JsonBody.Read<AccountRequest>(request, AccountRequestRules.Fields)).TryGet(out var asked, out var problem))
             return ValueResponses.Of(problem);
         if (asked.ProblemOf(NameIn(request), isNew: false) is { } invalid) return ValueResponses.Of(invalid);
         RequestAccess.Of(request).Detail = asked.Describe();

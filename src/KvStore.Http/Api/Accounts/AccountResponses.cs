@@ -1,5 +1,6 @@
 using System.Security.Cryptography.X509Certificates;
 using KvStore.Core.Accounts;
+using KvStore.Http.Contracts.Accounts;
 using KvStore.Node;
 using KvStore.Node.RingOwner;
 using KvStore.Ports.Security;
@@ -18,29 +19,27 @@ internal static class AccountResponses
     /// <param name="change">The change.</param>
     /// <param name="onDone">Adds fields to the response of a completed change.</param>
     public static async Task<IResult> Change(
-        KvNode node, HttpRequest request, AccountChange change, Action<Dictionary<string, object>>? onDone = null)
+        KvNode node, HttpRequest request, AccountChange change, Func<AccountChangeResponse, AccountChangeResponse>? onDone = null)
     {
         var access = RequestAccess.Of(request);
         access.Release();
         if (access.Refusal is { } refusal) return AccessMiddleware.Denied(refusal);
-        if (WhyCutsOffNodes(node, change) is { } danger) return Refused(StatusCodes.Status409Conflict, danger);
+        if (WhyCutsOffNodes(node, change) is { } danger) return ApiResults.RefusedChange(StatusCodes.Status409Conflict, danger);
         var answer = await new AccountChanges(node.RingOwner).Make(change);
-        var response = new Dictionary<string, object>
-        {
-            ["schema"] = 1,
-            ["outcome"] = answer.Outcome.ToString().ToLowerInvariant(),
-            ["message"] = answer.Message,
-            ["epoch"] = answer.Epoch.ToString(),
-        };
+        var outcome = answer.Outcome.ToString().ToLowerInvariant();
+        var response = new AccountChangeResponse(outcome, answer.Message, answer.Epoch.ToString());
         if (answer.Outcome == RingCommands.Outcome.Done)
         {
-            response["unconfirmed"] = answer.Unconfirmed.Select(member => member.ToString());
-            if (request.RouteValues[RouteRule.AccountValue] is string name && node.Accounts.Catalogue.Find(name) is { } account)
-                response["account"] = Shown(node, account);
-            onDone?.Invoke(response);
+            var account = request.RouteValues[RouteRule.AccountValue] is string name ? node.Accounts.Catalogue.Find(name) : null;
+            response = response with
+            {
+                Unconfirmed = [.. answer.Unconfirmed.Select(member => member.ToString())],
+                Account = account is null ? null : Shown(node, account),
+            };
+            if (onDone is not null) response = onDone(response);
         }
         request.HttpContext.Response.Headers.CacheControl = "no-store";
-        return Results.Json(response, statusCode: (answer.Outcome, answer.Problem) switch
+        return ApiResults.Of(response, (answer.Outcome, answer.Problem) switch
         {
             (RingCommands.Outcome.Done, _) => StatusCodes.Status200OK,
             (RingCommands.Outcome.Unknown, _) => StatusCodes.Status503ServiceUnavailable,
@@ -50,21 +49,18 @@ internal static class AccountResponses
         });
     }
 
-    public static object Shown(KvNode node, Account account) => new
-    {
-        name = account.Name,
-        enabled = account.IsEnabled,
-        role = account.Rights.Role.Name(),
-        buckets = account.Rights.Buckets.Patterns,
-        keys = account.Rights.Keys.Patterns,
-        channels = account.Rights.Channels.Patterns,
-        rules = StoredRules.Of(account.Rights),
-        passwords = account.Passwords.Select(password => new { id = password.Id, created = Instant(password.CreatedAt) }),
-        certificate_names = account.CertificateNames,
-        access_keys = account.AccessKeys.Select(
-            key => new { id = key.Id, created = Instant(key.CreatedAt), usable = IsUsable(node, key) }),
-        anonymous = account.IsDefault ? !node.Accounts.Catalogue.DefaultNeedsLogin : account.AcceptsAnyPassword,
-    };
+    public static AccountDetails Shown(KvNode node, Account account) => new(
+        Name: account.Name,
+        Enabled: account.IsEnabled,
+        Role: account.Rights.Role.Name(),
+        Buckets: account.Rights.Buckets.Patterns,
+        Keys: account.Rights.Keys.Patterns,
+        Channels: account.Rights.Channels.Patterns,
+        Rules: [.. StoredRules.Of(account.Rights)],
+        Passwords: [.. account.Passwords.Select(hash => new AccountDetails.Password(hash.Id, Instant(hash.CreatedAt)))],
+        CertificateNames: account.CertificateNames,
+        AccessKeys: [.. account.AccessKeys.Select(key => Shown(node, key))],
+        Anonymous: account.IsDefault ? !node.Accounts.Catalogue.DefaultNeedsLogin : account.AcceptsAnyPassword);
 
     /// <summary>Whether this node's cluster secret decrypts the key.</summary>
     public static bool IsUsable(KvNode node, AccessKey key) =>
@@ -92,6 +88,6 @@ internal static class AccountResponses
         bool IsRevoked(X509Certificate2 certificate) => revoked.Any(one => one.Id.Matches(CertificateId.Of(certificate)));
     }
 
-    public static IResult Refused(int status, string message) =>
-        Results.Json(new { schema = 1, outcome = "refused", message, epoch = "" }, statusCode: status);
+    private static AccountDetails.AccessKey Shown(KvNode node, AccessKey key) =>
+        new(key.Id, Instant(key.CreatedAt), IsUsable(node, key));
 }

@@ -1,5 +1,7 @@
 using KvStore.Core.Accounts;
 using KvStore.Core.Placement;
+using KvStore.Http.Contracts.Accounts;
+using KvStore.Http.Contracts.Restore;
 using KvStore.Node;
 using KvStore.Ports.Keys;
 using KvStore.Ports.Web;
@@ -18,8 +20,10 @@ internal sealed class AccountRestoreEndpoints(KvNode node)
     public static void Map(IEndpointRouteBuilder routes, KvNode node)
     {
         var self = new AccountRestoreEndpoints(node);
-        routes.MapWithBody(HttpMethods.Post, "/v1/restore/accounts/plan", RouteRule.Admin, self.Plan);
-        routes.MapWithBody(HttpMethods.Post, "/v1/restore/accounts", RouteRule.Change("restore accounts"), self.Restore);
+        routes.MapWithBody(HttpMethods.Post, "/v1/restore/accounts/plan", RouteRule.Admin, self.Plan)
+            .ReadsBytes().Returns<AccountsPlanResponse>();
+        routes.MapWithBody(HttpMethods.Post, "/v1/restore/accounts", RouteRule.Change("restore accounts"), self.Restore)
+            .ReadsBytes().Returns<AccountChangeResponse>();
     }
 
     /// <summary>Reports what a restore would do, or why it would be refused.</summary>
@@ -29,21 +33,19 @@ internal sealed class AccountRestoreEndpoints(KvNode node)
         var ring = node.Ring;
         var change = new AccountChange.Restore(backup);
         var refusal = RingSteps.ChangeAccounts(ring, change, out _)?.Message ?? AccountResponses.WhyCutsOffNodes(node, change);
-        if (refusal is not null) return AccountResponses.Refused(StatusCodes.Status409Conflict, refusal);
-        return Results.Json(new
+        if (refusal is not null) return ApiResults.RefusedChange(StatusCodes.Status409Conflict, refusal);
+        return ApiResults.Of(new AccountsPlanResponse
         {
-            schema = 1,
-            missing = IsMissing(backup, ring.Accounts),
-            accounts = backup.Accounts.Select(account => new
-            {
-                name = account.Name,
-                action = ring.Accounts.Find(account.Name) is not { } existing ? "create"
-                    : existing == account ? "keep"
-                    : "replace",
-                unusable_access_keys =
-                    account.AccessKeys.Where(key => !AccountResponses.IsUsable(node, key)).Select(key => key.Id),
-            }),
+            Missing = IsMissing(backup, ring.Accounts),
+            Accounts = [.. backup.Accounts.Select(account => StepOf(account, ring.Accounts.Find(account.Name)))],
         });
+    }
+
+    private AccountsPlanResponse.Step StepOf(Account saved, Account? existing)
+    {
+        var action = existing is null ? "create" : existing == saved ? "keep" : "replace";
+        var unusable = saved.AccessKeys.Where(key => !AccountResponses.IsUsable(node, key));
+        return new AccountsPlanResponse.Step(saved.Name, action, [.. unusable.Select(key => key.Id)]);
     }
 
     /// <summary>Returns whether the cluster has none of a backup's revoked certificates, nor an account unchanged.</summary>

@@ -1,4 +1,5 @@
 using System.Globalization;
+using KvStore.Http.Contracts.Accounts;
 using KvStore.Node;
 using KvStore.Node.Accounts;
 using KvStore.Storage;
@@ -18,7 +19,8 @@ internal static class AuditEndpoints
     private static readonly string[] Outcomes = ["done", "refused", "denied", "unknown", "failed"];
 
     public static void Map(IEndpointRouteBuilder routes, KvNode node) =>
-        routes.MapRead("/v1/audit", RouteRule.Admin.Taking(Parameters), request => Read(node, request.Query));
+        routes.MapRead("/v1/audit", RouteRule.Admin.Taking(Parameters), request => Read(node, request.Query))
+            .Returns<AuditResponse>();
 
     private static async Task<IResult> Read(KvNode node, IQueryCollection query)
     {
@@ -37,11 +39,11 @@ internal static class AuditEndpoints
         try
         {
             var entries = await node.Accounts.Audit.Read(limit, Matches);
-            return Results.Json(new { schema = 1, node_id = node.Settings.Id.ToString(), entries = entries.Select(Shown) });
+            return ApiResults.Of(new AuditResponse(node.Settings.Id.ToString(), [.. entries.Select(Shown)]));
         }
         catch (Exception problem) when (problem is IOException or StorageException or UnauthorizedAccessException)
         {
-            return AccountResponses.Refused(
+            return ApiResults.RefusedChange(
                 StatusCodes.Status500InternalServerError,
                 $"The audit log cannot be read: {problem.Message.TrimEnd('.')}. Nothing was changed. Check this node's disk.");
         }
@@ -51,16 +53,14 @@ internal static class AuditEndpoints
             && entry.Action.StartsWith(action, StringComparison.Ordinal) && entry.Outcome == (outcome ?? entry.Outcome);
     }
 
-    private static object Shown(AuditEntry entry) => new
-    {
-        time = KeyEndpoints.Instant(entry.Time.ToUnixTimeMilliseconds()),
-        account = entry.Account,
-        address = entry.Address,
-        port = entry.Port,
-        action = entry.Action,
-        detail = entry.Detail,
-        outcome = entry.Outcome,
-    };
+    private static AuditResponse.Entry Shown(AuditEntry entry) => new(
+        Time: KeyEndpoints.Instant(entry.Time.ToUnixTimeMilliseconds()),
+        Account: entry.Account,
+        Address: entry.Address,
+        Port: entry.Port,
+        Action: entry.Action,
+        Detail: entry.Detail,
+        Outcome: entry.Outcome);
 
     private static DateTimeOffset? TimeOf(string? text, DateTimeOffset otherwise) => text is null ? otherwise
         : DateTimeOffset.TryParse(text, CultureInfo.InvariantCulture, DateTimeStyles.AssumeUniversal, out var time) ? time

@@ -1,4 +1,5 @@
 using KvStore.Core.Accounts;
+using KvStore.Http.Contracts.Accounts;
 using KvStore.Node;
 using KvStore.Ports.Runtime;
 using KvStore.Ports.Security;
@@ -21,6 +22,8 @@ internal sealed class CredentialEndpoints(KvNode node)
     /// <summary>In place of an id, the older of two passwords. Repeating its removal cannot remove the newer one.</summary>
     private const string Older = "older";
 
+    private const string PasswordFields = "password (a string) or generate_password (true), and optionally replace (true)";
+
     private const int MaxPasswordRequestBytes = 8 * 1024;
 
     private readonly MinuteCounter _ownPasswords = new(ListenerRuntime.Machine.Time);
@@ -32,14 +35,20 @@ internal sealed class CredentialEndpoints(KvNode node)
         var self = new CredentialEndpoints(node);
         var post = HttpMethods.Post;
         var delete = HttpMethods.Delete;
-        routes.MapWithBody(post, passwords, Rule("account password add") with { AllowsOwner = true }, self.AddPassword);
+        routes.MapWithBody(post, passwords, Rule("account password add") with { AllowsOwner = true }, self.AddPassword)
+            .Reads<PasswordRequest>().Returns<AccountChangeResponse>();
         routes.MapChange(
-            delete, $"{passwords}/{{id}}", Rule("account password remove") with { AllowsOwner = true }, self.RemovePassword);
-        routes.MapChange(post, certificates, Rule("account certificate add", "name"), request => self.Certificate(request, true));
+            delete, $"{passwords}/{{id}}", Rule("account password remove") with { AllowsOwner = true }, self.RemovePassword)
+            .Returns<AccountChangeResponse>();
+        routes.MapChange(post, certificates, Rule("account certificate add", "name"), request => self.Certificate(request, true))
+            .Returns<AccountChangeResponse>();
         routes.MapChange(
-            delete, certificates, Rule("account certificate remove", "name"), request => self.Certificate(request, false));
-        routes.MapWithBody(post, keys, Rule("account access-key add"), self.AddAccessKey);
-        routes.MapChange(delete, $"{keys}/{{id}}", Rule("account access-key remove"), self.RemoveAccessKey);
+            delete, certificates, Rule("account certificate remove", "name"), request => self.Certificate(request, false))
+            .Returns<AccountChangeResponse>();
+        routes.MapWithBody(post, keys, Rule("account access-key add"), self.AddAccessKey)
+            .Returns<AccountChangeResponse>();
+        routes.MapChange(delete, $"{keys}/{{id}}", Rule("account access-key remove"), self.RemoveAccessKey)
+            .Returns<AccountChangeResponse>();
     }
 
     private static bool IsAdmin(HttpRequest request) => RequestAccess.Of(request).Login.Rights.Role == Role.Admin;
@@ -60,10 +69,10 @@ internal sealed class CredentialEndpoints(KvNode node)
     private async Task<IResult> AddPassword(HttpRequest request)
     {
         if (OwnerRefusal(request) is { } refusal) return refusal;
-        var body = await JsonBody.Read<PasswordRequest>(request, PasswordRequest.Fields, MaxPasswordRequestBytes);
+        var body = await JsonBody.Read<PasswordRequest>(request, PasswordFields, MaxPasswordRequestBytes);
         if (!body.TryGet(out var asked, out var problem)) return ValueResponses.Of(problem);
         if (!IsAdmin(request) && _ownPasswords.Add(NameIn(request)) > MaxOwnPasswordsPerMinute)
-            return AccountResponses.Refused(
+            return ApiResults.RefusedChange(
                 StatusCodes.Status429TooManyRequests,
                 $"An account can set {MaxOwnPasswordsPerMinute} passwords in a minute. Nothing was changed. Try again later.");
         if (!(await NewPassword.Of(node, asked.Password, asked.GeneratePassword)).TryGet(out var password, out problem))
@@ -123,7 +132,7 @@ internal sealed class CredentialEndpoints(KvNode node)
     private async Task<IResult> AddAccessKey(HttpRequest request)
     {
         if (node.Settings.Cluster.Secret is not { Length: > 0 } clusterSecret)
-            return AccountResponses.Refused(
+            return ApiResults.RefusedChange(
                 StatusCodes.Status409Conflict,
                 "Access keys are encrypted with kv-store.cluster.secret, which is not set. Nothing was changed. "
                 + "Set it to the same long random string on every node.");
@@ -132,11 +141,7 @@ internal sealed class CredentialEndpoints(KvNode node)
         return await AccountResponses.Change(
             node, request,
             new AccountChange.Alter(NameIn(request), account => account with { AccessKeys = account.AccessKeys.Add(key) }),
-            response =>
-            {
-                response["access_key_id"] = key.Id;
-                response["secret_access_key"] = secret;
-            });
+            response => response with { AccessKeyId = key.Id, SecretAccessKey = secret });
     }
 
     private Task<IResult> RemoveAccessKey(HttpRequest request)
@@ -151,17 +156,5 @@ internal sealed class CredentialEndpoints(KvNode node)
                 : "The account has no access key with this id. kv account show lists the ids.",
         };
         return AccountResponses.Change(node, request, change);
-    }
-
-    private sealed class PasswordRequest
-    {
-        public const string Fields = "password (a string) or generate_password (true), and optionally replace (true)";
-
-        public string? Password { get; init; }
-
-        public bool GeneratePassword { get; init; }
-
-        /// <summary>Whether the account's other passwords are removed in the same change.</summary>
-        public bool Replace { get; init; }
     }
 }

@@ -1,5 +1,6 @@
 using System.Text.Json;
 using System.Text.Json.Serialization;
+using KvStore.Http.Contracts;
 using KvStore.Ports.Keys;
 using KvStore.Ports.Web;
 using Microsoft.AspNetCore.Http;
@@ -17,7 +18,7 @@ internal static class JsonBody
 
     private static readonly JsonSerializerOptions Options = new()
     {
-        PropertyNamingPolicy = JsonNamingPolicy.SnakeCaseLower,
+        PropertyNamingPolicy = ApiJson.Options.PropertyNamingPolicy,
         UnmappedMemberHandling = JsonUnmappedMemberHandling.Disallow,
         AllowDuplicateProperties = false,
     };

@@ -1,5 +1,6 @@
 using System.Text;
 using KvStore.Core.Accounts;
+using KvStore.Http.Contracts.Accounts;
 using KvStore.Node;
 using KvStore.Ports.Keys;
 using KvStore.Ports.Security;
@@ -22,9 +23,6 @@ internal sealed class NewPassword(PasswordHash hash, string? generated)
         return new NewPassword(await NewCredentials.Hash(node.Accounts.Hasher, bytes), generate ? password : null);
     }
 
-    public void AddTo(Dictionary<string, object> response)
-    {
-        response["password_id"] = hash.Id;
-        if (generated is not null) response["password"] = generated;
-    }
+    public AccountChangeResponse AddTo(AccountChangeResponse response) =>
+        response with { PasswordId = hash.Id, Password = generated };
 }

@@ -1,5 +1,6 @@
 using System.Text.RegularExpressions;
 using KvStore.Core.Accounts;
+using KvStore.Http.Contracts.Accounts;
 using KvStore.Node;
 using KvStore.Ports.Runtime;
 using Microsoft.AspNetCore.Http;
@@ -14,25 +15,23 @@ internal static partial class RevocationEndpoints
 
     public static void Map(IEndpointRouteBuilder routes, KvNode node)
     {
-        routes.MapRead(Path, RouteRule.Admin, _ => Results.Json(new
-        {
-            schema = 1,
-            epoch = node.Ring.Epoch.ToString(),
-            certificates = node.Accounts.Catalogue.Revoked.Select(revoked => new
-            {
-                issuer = revoked.Id.Issuer,
-                serial = revoked.Id.Serial,
-                subject = revoked.Subject,
-                revoked = AccountResponses.Instant(revoked.RevokedAt),
-            }),
-        }));
+        routes.MapRead(Path, RouteRule.Admin, _ => List(node)).Returns<RevocationsResponse>();
         routes.MapChange(
             HttpMethods.Post, Path, RouteRule.Change("cert revoke", "issuer", "serial", "subject"),
             request => Change(node, request, id => new AccountChange.Revoke(new RevokedCertificate(
-                id, request.Query["subject"].ToString(), ListenerRuntime.Machine.Time.GetUtcNow().ToUnixTimeSeconds()))));
+                id, request.Query["subject"].ToString(), ListenerRuntime.Machine.Time.GetUtcNow().ToUnixTimeSeconds()))))
+            .Returns<AccountChangeResponse>();
         routes.MapChange(
             HttpMethods.Delete, Path, RouteRule.Change("cert unrevoke", "issuer", "serial"),
-            request => Change(node, request, id => new AccountChange.Unrevoke(id)));
+            request => Change(node, request, id => new AccountChange.Unrevoke(id)))
+            .Returns<AccountChangeResponse>();
+    }
+
+    private static IResult List(KvNode node)
+    {
+        var certificates = node.Accounts.Catalogue.Revoked.Select(revoked => new RevocationsResponse.Certificate(
+            revoked.Id.Issuer, revoked.Id.Serial, revoked.Subject, AccountResponses.Instant(revoked.RevokedAt)));
+        return ApiResults.Of(new RevocationsResponse(node.Ring.Epoch.ToString(), [.. certificates]));
     }
 
     private static async Task<IResult> Change(KvNode node, HttpRequest request, Func<CertificateId, AccountChange> change)

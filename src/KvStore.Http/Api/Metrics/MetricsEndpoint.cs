@@ -13,7 +13,7 @@ internal static class MetricsEndpoint
     private const string OpenMetrics = "application/openmetrics-text", Text = "text/plain", Gzip = "gzip";
 
     public static void Map(IEndpointRouteBuilder routes, MetricsScraper scraper) =>
-        routes.Map("/metrics", context => Serve(context, scraper)).Needs(RouteRule.Read);
+        routes.Map("/metrics", context => Serve(context, scraper)).Needs(RouteRule.Read).Returns(ResponseShape.Text);
 
     private static Task Serve(HttpContext context, MetricsScraper scraper)
     {

@@ -31,10 +31,12 @@ internal sealed class ObjectEndpoints(KeySpaces spaces)
         {
             var isRead = HttpMethods.IsGet(forms.Key.Method);
             string[] methods = isRead ? [HttpMethods.Get, HttpMethods.Head] : [forms.Key.Method];
+            var rule = (isRead ? RouteRule.Read : RouteRule.Write).CheckingParameters()
+                .Taking([.. forms.SelectMany(form => form.Parameters)]);
+            object[] shapes = [.. forms.SelectMany(form => form.Shapes).Distinct()];
             foreach (var start in (string[])["/v1", "/v1/buckets/{bucket}"])
                 routes.MapMethods($"{start}/{forms.Key.Kind}/{{**key}}", methods, context => objects.Serve(context, forms))
-                    .Needs((isRead ? RouteRule.Read : RouteRule.Write).CheckingParameters())
-                    .WithMetadata(RawBodyMetadata.Instance);
+                    .Needs(rule).WithMetadata(RawBodyMetadata.Instance).WithMetadata(shapes);
         }
     }
 

@@ -1,9 +1,12 @@
 using System.Text;
 using System.Text.Json;
-using System.Text.Unicode;
 using KvStore.Core.Objects;
+using KvStore.Http.Contracts;
+using KvStore.Http.Contracts.Objects;
 using KvStore.Node.Memory;
+using KvStore.Redis.Commands.Arrays;
 using KvStore.Redis.Commands.Calls;
+using KvStore.Redis.Commands.Streams;
 using Microsoft.AspNetCore.Http;
 
 namespace KvStore.Http.Api.Objects;
@@ -22,7 +25,19 @@ internal static class ObjectItemJson
     /// </summary>
     private const int MaxTokens = 20 * MaxItems;
 
-    public static object Of(Member member, ObjectType type) => member.Shown(type, Shown);
+    public static ObjectItem Of(Member member, ObjectType type) => type switch
+    {
+        ObjectType.Hash => new ObjectItem { Field = new(member.Name), Value = new(member.Value) },
+        ObjectType.List => new ObjectItem { Value = new(member.Value) },
+        ObjectType.Set => new ObjectItem { Member = new(member.Name) },
+        ObjectType.Array => new ObjectItem { Index = ArrayCells.TextOf(ArrayCells.IndexOf(member)), Value = new(member.Value) },
+        ObjectType.Stream => new ObjectItem
+        {
+            Id = Encoding.ASCII.GetString(member.Name.Span),
+            Fields = [.. StreamPages.FieldsOf(member).Chunk(2).Select(FieldOf)],
+        },
+        _ => new ObjectItem { Member = new(member.Name), Score = new(member.Score) },
+    };
 
     /// <exception cref="BadHttpRequestException">The body is not a list of items of this type.</exception>
     public static Member[] Read(ReadOnlyMemory<byte> body, ObjectType type)
@@ -59,8 +74,7 @@ internal static class ObjectItemJson
         }
     }
 
-    private static object Shown(ReadOnlyMemory<byte> bytes) =>
-        Utf8.IsValid(bytes.Span) ? Encoding.UTF8.GetString(bytes.Span) : new { base64 = bytes };
+    private static ObjectItem.EntryField FieldOf(ReadOnlyMemory<byte>[] pair) => new(new(pair[0]), new(pair[1]));
 
     private static Member MemberOf(JsonElement item, ObjectType type) => (type, item.GetPropertyCount()) switch
     {
@@ -79,7 +93,9 @@ internal static class ObjectItemJson
 
     private static BadHttpRequestException Wrong(ObjectType type)
     {
-        var example = JsonSerializer.Serialize(new Member(default, Score.Write(1)).Shown(type, _ => "TEXT"));
+        var text = "TEXT"u8.ToArray();
+        var member = new Member(text, type == ObjectType.SortedSet ? Score.Write(1) : text);
+        var example = JsonSerializer.Serialize(Of(member, type), ApiJson.Options);
         return new BadHttpRequestException(
             $$"""The body must be JSON like {"items":[{{example}}]}, with 1 to {{MaxItems}} items.""");
     }

@@ -3,6 +3,8 @@ using System.Globalization;
 using System.Text.Json;
 using KvStore.Core.Objects;
 using KvStore.Core.RollingUpgrade;
+using KvStore.Http.Contracts;
+using KvStore.Http.Contracts.Objects;
 using KvStore.Ports.Keys;
 using KvStore.Redis.Commands.Calls;
 using KvStore.Redis.Commands.Objects;
@@ -89,15 +91,10 @@ internal static class ObjectPages
         return double.IsNaN(member.Score) ? null : member;
     }
 
-    private static IResult Show(MemberPage page, string? next) => Results.Bytes(
-        JsonSerializer.SerializeToUtf8Bytes(new
-        {
-            schema = 1,
-            type = page.Type.Name(),
-            size = page.Size,
-            expires = KeyEndpoints.Instant(page.ExpiresAt),
-            items = page.Members.Select(member => ObjectItemJson.Of(member, page.Type)),
-            next,
-        }),
-        ValueResponses.Json);
+    private static IResult Show(MemberPage page, string? next)
+    {
+        var items = page.Members.Select(member => ObjectItemJson.Of(member, page.Type));
+        var body = new ObjectPageResponse(page.Type.Name(), page.Size, KeyEndpoints.Instant(page.ExpiresAt), [.. items], next);
+        return Results.Bytes(JsonSerializer.SerializeToUtf8Bytes(body, ApiJson.Escaping), ValueResponses.Json);
+    }
 }

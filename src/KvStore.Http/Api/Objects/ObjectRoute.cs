@@ -1,3 +1,4 @@
+using KvStore.Http.Contracts.Objects;
 using KvStore.Redis.Commands;
 using Microsoft.AspNetCore.Http;
 
@@ -15,6 +16,21 @@ internal sealed record ObjectRoute(string Kind, string Method, string? Selector,
     public BodyKind Body { get; init; }
 
     public string[] Parameters => ["key", "hex", "timeout", .. Selector is null ? Others : Others.Prepend(Selector)];
+
+    /// <summary>The response to a request that succeeds.</summary>
+    public ResponseShape Returns { get; init; } = ResponseShape.Empty;
+
+    /// <summary>The bodies of the request and of its responses.</summary>
+    public IEnumerable<object> Shapes
+    {
+        get
+        {
+            yield return Returns;
+            if (HttpMethods.IsGet(Method)) yield return ValueResponses.WrongType;
+            if (Body == BodyKind.Value) yield return RequestShape.Bytes;
+            if (Body == BodyKind.Items) yield return RequestShape.Of<ObjectItemsRequest>();
+        }
+    }
 }
 
 /// <summary>A command, and the function that turns its successful reply into a response.</summary>

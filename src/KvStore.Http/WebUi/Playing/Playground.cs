@@ -3,6 +3,8 @@ using System.Text;
 using System.Text.Json;
 using KvStore.Core.Accounts;
 using KvStore.Core.Identity;
+using KvStore.Http.Api;
+using KvStore.Http.WebUi.Responses;
 using KvStore.Node;
 using KvStore.Ports.Web;
 using KvStore.Transport.Processes;
@@ -26,7 +28,7 @@ internal sealed class Playground(KvNode node, PlayFolder folder, bool hasTls, st
     private volatile BasicCredentials? _credentials;
     private int _isActing;
 
-    public static IResult Absent => WebUiResponses.Refused(
+    public static IResult Absent => ApiResults.Refused(
         StatusCodes.Status403Forbidden,
         "This node has no playground. Nothing was changed. Use kv up to start a cluster with a playground.");
 
@@ -36,30 +38,26 @@ internal sealed class Playground(KvNode node, PlayFolder folder, bool hasTls, st
     private IReadOnlyList<PlayNode>? Nodes => folder.NodesAround(node.Settings.Id);
 
     /// <param name="answers">Whether a node is known to be running, which saves a query to the kernel.</param>
-    public object? Show(Func<NodeId, bool> answers)
+    public IReadOnlyList<ShownProcess>? Show(Func<NodeId, bool> answers)
     {
         var apart = folder.ReadNetworkPartition();
-        return Nodes?.Select(other => new
-        {
-            id = other.Id,
-            number = other.Index,
-            process = answers(other.Member()) ? PlayNode.Running : StateOf(other),
-            apart = apart.Contains(other.Index),
-            stalls = folder.IsStalling(other.Member()),
-            slowDisk = folder.HasSlowDisk(other.Member()),
-        });
+        return Nodes?.Select(other => new ShownProcess(
+            Id: other.Id,
+            Number: other.Index,
+            Process: answers(other.Member()) ? PlayNode.Running : StateOf(other),
+            Apart: apart.Contains(other.Index),
+            Stalls: folder.IsStalling(other.Member()),
+            SlowDisk: folder.HasSlowDisk(other.Member()))).ToList();
     }
 
     /// <summary>Returns the emulated network between the sites, or null without sites.</summary>
-    public object? ShowNetwork() => folder.ReadNetwork() is { } network && Nodes is not null
-        ? new
-        {
-            network.Sites,
-            network.CutOff,
-            network.JitterMs,
-            paths = network.Pairs().Zip(network.RoundTripsMs, (pair, ms) => new { name = $"{pair.First}-{pair.Second}", ms }),
-        }
-        : null;
+    public ShownNetwork? ShowNetwork()
+    {
+        if (folder.ReadNetwork() is not { } network || Nodes is null) return null;
+        var paths = network.Pairs()
+            .Zip(network.RoundTripsMs, (pair, ms) => new ShownNetwork.Path($"{pair.First}-{pair.Second}", ms));
+        return new ShownNetwork(network.Sites, network.CutOff, network.JitterMs, [.. paths]);
+    }
 
     public async Task<object?> ReportAcrossNetworkPartition(NodeId member) =>
         Nodes?.FirstOrDefault(other => other.Member() == member) is { } across
@@ -190,7 +188,7 @@ internal sealed class Playground(KvNode node, PlayFolder folder, bool hasTls, st
     private static IResult NoSuchNode() =>
         Invalid("This cluster has no such node. Nothing was changed. Use a node number from kv status.");
 
-    private static IResult Invalid(string why) => WebUiResponses.Refused(StatusCodes.Status400BadRequest, why);
+    private static IResult Invalid(string why) => ApiResults.Refused(StatusCodes.Status400BadRequest, why);
 
-    private static IResult NotNow(string why) => WebUiResponses.Refused(StatusCodes.Status409Conflict, why);
+    private static IResult NotNow(string why) => ApiResults.Refused(StatusCodes.Status409Conflict, why);
 }

@@ -5,13 +5,12 @@ using System.Text.RegularExpressions;
 using System.Text.Unicode;
 using KvStore.Core.Identity;
 using KvStore.Core.Journals;
+using KvStore.Http.Contracts.Journals;
 
 namespace KvStore.Http.Journals;
 
-/// <summary>An event or a snapshot as the HTTP API shows it. Its payload is never deserialized into a type.</summary>
-internal sealed partial record ShownRecord(
-    long? Offset, string Id, long Sequence, string Time, string[] Tags, int? Serializer, string Manifest, long Bytes, bool Cut,
-    string Format, string Payload)
+/// <summary>Renders events and snapshots for the HTTP API. A payload is never deserialized into a type. Pure.</summary>
+internal static partial class ShownRecords
 {
     public static ShownRecord Of(long? offset, Key id, JournalEvent stored, int maxBytes)
     {

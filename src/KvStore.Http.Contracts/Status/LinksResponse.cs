@@ -1,0 +1,4 @@
+namespace KvStore.Http.Contracts.Status;
+
+/// <summary>The response to <c>GET /v1/links</c>.</summary>
+internal sealed record LinksResponse(long Messages, long Items, long Expired, long Refused, long Lost) : ApiResponse;
