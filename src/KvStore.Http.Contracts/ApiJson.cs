@@ -2,6 +2,7 @@ using System.Text.Encodings.Web;
 using System.Text.Json;
 using System.Text.Json.Serialization.Metadata;
 using KvStore.Http.Contracts.Keys;
+using KvStore.Http.Contracts.Status;
 
 namespace KvStore.Http.Contracts;
 
@@ -14,7 +15,7 @@ internal static class ApiJson
     public static JsonSerializerOptions Options { get; } = Create(JavaScriptEncoder.UnsafeRelaxedJsonEscaping);
 
     /// <summary>Also escapes markup and all characters outside ASCII. Responses with stored data use it.</summary>
-    public static JsonSerializerOptions Escaping { get; } = Create(JavaScriptEncoder.Default);
+    public static JsonSerializerOptions Escaping => field ??= Create(JavaScriptEncoder.Default);
 
     /// <summary>Reads a response, and keeps its text.</summary>
     /// <exception cref="JsonException">The text is not JSON, a field has another type, or a required one is missing.</exception>
@@ -30,6 +31,7 @@ internal static class ApiJson
 
     private static JsonSerializerOptions Create(JavaScriptEncoder encoder)
     {
+        var reflection = new DefaultJsonTypeInfoResolver { Modifiers = { KeyVersion.OmitAddedOfStrongKeys } };
         var options = new JsonSerializerOptions
         {
             PropertyNamingPolicy = JsonNamingPolicy.SnakeCaseLower,
@@ -37,7 +39,7 @@ internal static class ApiJson
             RespectRequiredConstructorParameters = true,
             MaxDepth = MaxDepth,
             Encoder = encoder,
-            TypeInfoResolver = new DefaultJsonTypeInfoResolver { Modifiers = { KeyVersion.OmitAddedOfStrongKeys } },
+            TypeInfoResolver = JsonTypeInfoResolver.Combine(StatusJsonContext.Default, reflection),
         };
 
         // ASP.NET Core modifies options that are still mutable, which throws if another request is using them.

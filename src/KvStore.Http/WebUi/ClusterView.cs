@@ -1,6 +1,7 @@
 using KvStore.Core.Accounts;
 using KvStore.Core.Buckets;
 using KvStore.Core.Coordination;
+using KvStore.Core.Health;
 using KvStore.Core.Identity;
 using KvStore.Core.Placement;
 using KvStore.Http.Api;
@@ -61,7 +62,7 @@ internal sealed class ClusterView
             Ring: epoch == $"{ring.Cluster}/{ring.Epoch}" ? null : Shown(ring, rights),
             Nodes: [.. ring.Members.Select(member => Shown(member.Id, member.Id == looked))],
             RemainingSeconds: _node.Moves.Measure().RemainingSeconds,
-            Safety: new ClusterResponse.Condition(safety.Label, safety.Summary, safety.Problems),
+            Safety: new ClusterResponse.Condition(safety.Label, safety.Summary, [.. safety.Problems.Select(Shown)]),
             Backups: [.. _node.Backups.Select(Shown)],
             History: _history.ChangesSince(historyCursor),
             Sites: _sites.Show(ring),
@@ -74,6 +75,9 @@ internal sealed class ClusterView
 
     /// <summary>Adds to the history what has changed in the ring and among its members. It sends no message.</summary>
     public void RecordEvents() => _history.Observe(() => ClusterCondition.Of(_node));
+
+    private static ClusterResponse.Problem Shown(SafetyProblem problem) =>
+        new(problem.Kind, problem.Node, problem.What, problem.Remedy);
 
     private static ClusterResponse.Backup Shown(BackupStatus backup) => new(
         Name: backup.Name,

@@ -1,5 +1,6 @@
 using System.Text.Json.Serialization;
 using System.Text.Json.Serialization.Metadata;
+using KvStore.Backups.Full;
 using KvStore.Http.Contracts;
 using KvStore.Ports;
 using Microsoft.AspNetCore.Http;
@@ -34,6 +35,7 @@ internal static class ApiDocument
             json.SerializerOptions.PropertyNamingPolicy = ApiJson.Options.PropertyNamingPolicy;
             json.SerializerOptions.RespectRequiredConstructorParameters = true;
             json.SerializerOptions.NumberHandling = JsonNumberHandling.Strict;
+            foreach (var converter in BackupJson.Options.Converters) json.SerializerOptions.Converters.Add(converter);
         });
         services.AddOpenApi(Name, Configure);
         await using var provider = services.BuildServiceProvider();

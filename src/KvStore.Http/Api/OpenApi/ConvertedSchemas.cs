@@ -1,6 +1,6 @@
 using System.Text.Json;
-using KvStore.Backups.Full;
-using KvStore.Data;
+using KvStore.Core.Identity;
+using KvStore.Core.Placement;
 using KvStore.Http.Contracts.Keys;
 using KvStore.Http.Contracts.Objects;
 using Microsoft.AspNetCore.OpenApi;
@@ -24,12 +24,11 @@ internal static class ConvertedSchemas
             var infinite = new OpenApiSchema { Type = JsonSchemaType.String, Enum = [MemberScore.Highest, MemberScore.Lowest] };
             schema.OneOf = [new OpenApiSchema { Type = JsonSchemaType.Number }, infinite];
         }
-        else if (type == typeof(Checkpoint) || type == typeof(LogSeal) || type == typeof(CutMark))
+        else if (type == typeof(NodeId) || type == typeof(RingEpoch))
         {
-            schema.Type = JsonSchemaType.Object;
-            schema.Description = "For kv backup. Ids and rings are written as in a backup's manifest.";
+            schema.Type = JsonSchemaType.String;
         }
-        else if (type == typeof(JsonElement))
+        else if (type == typeof(JsonElement) || type == typeof(Ring))
         {
             schema.Type = JsonSchemaType.Object;
         }

@@ -1,4 +1,3 @@
-using KvStore.Core.Health;
 using KvStore.Core.Identity;
 using KvStore.Http.Contracts.Status;
 using KvStore.Http.WebUi.History;
@@ -20,7 +19,9 @@ internal sealed record ClusterResponse(
     /// <param name="Report">The member's report, or its JSON if it was fetched across a network partition.</param>
     public sealed record Member(bool Reachable, bool Silent, string Slow, string Http, object? Report);
 
-    public sealed record Condition(string Level, string Summary, IReadOnlyList<SafetyProblem> Problems);
+    public sealed record Condition(string Level, string Summary, IReadOnlyList<Problem> Problems);
+
+    public sealed record Problem(string Kind, NodeId Node, string What, string Remedy);
 
     /// <summary>A continuous backup. Its times are in milliseconds since 1970.</summary>
     public sealed record Backup(
