@@ -14,11 +14,7 @@ public sealed class AllMembersSpec : IAsyncLifetime
     private ClusterAccess Balanced =>
         ClusterAccess.Named(_cluster.Balancer, isTls: false, ClusterDirectory.At(Path.GetTempPath()));
 
-    public async Task InitializeAsync()
-    {
-        _cluster = await FakeCluster.Start();
-        _cluster.Reply = (node, _) => new { node_id = FakeCluster.Ids[node], table_bytes = 0 };
-    }
+    public async Task InitializeAsync() => _cluster = await FakeCluster.Start();
 
     public async Task DisposeAsync() => await _cluster.DisposeAsync();
 

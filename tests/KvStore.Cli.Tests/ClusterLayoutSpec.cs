@@ -1,5 +1,5 @@
-using System.Text.Json;
 using KvStore.Cli.LocalCluster;
+using KvStore.Http.Contracts.Membership;
 
 namespace KvStore.Cli;
 
@@ -41,10 +41,10 @@ public sealed class ClusterLayoutSpec
         Assert.True(four.Following(Ring(four, [("valid", 1), ("valid", 4)], [])).Nodes[3].IsAdmitted);
     }
 
-    private static JsonElement Ring((string Status, int Node)[] members, int[] removed) => Ring(Three, members, removed);
+    private static RingResponse Ring((string Status, int Node)[] members, int[] removed) => Ring(Three, members, removed);
 
-    private static JsonElement Ring(ClusterLayout layout, (string Status, int Node)[] members, int[] removed) =>
-        JsonSerializer.SerializeToElement(new
+    private static RingResponse Ring(ClusterLayout layout, (string Status, int Node)[] members, int[] removed) =>
+        PartialResponse.Of<RingResponse>(new
         {
             members = members.Select(member => new { node_id = layout.Nodes[member.Node - 1].Id, status = member.Status }),
             removed = removed.Select(node => layout.Nodes[node - 1].Id),

@@ -42,7 +42,7 @@ public sealed class IncompleteWorkSpec : IAsyncLifetime
     public async Task The_outcome_of_a_change_is_done_only_if_every_member_has_applied_it(string line)
     {
         string[] unconfirmed = [Absent];
-        _cluster.Reply = (_, _) => new { outcome = "done", unconfirmed };
+        _cluster.Reply = (_, request) => IsRead(request) ? null : new { outcome = "done", unconfirmed };
         Assert.Contains("\"outcome\":\"incomplete\"", (await _cluster.Kv(line)).Output, StringComparison.Ordinal);
 
         unconfirmed = [];
@@ -56,7 +56,7 @@ public sealed class IncompleteWorkSpec : IAsyncLifetime
     public async Task A_change_that_a_member_has_not_confirmed_is_incomplete(string line)
     {
         var message = $"These nodes have not confirmed it yet: {Absent}.";
-        _cluster.Reply = (_, _) => new { outcome = "done", message };
+        _cluster.Reply = (_, request) => IsRead(request) ? null : new { outcome = "done", message };
 
         var (code, _, errors) = await _cluster.Kv(line);
 
@@ -80,9 +80,7 @@ public sealed class IncompleteWorkSpec : IAsyncLifetime
     [Fact]
     public async Task A_repair_in_a_script_waits_and_reports_the_damage_that_remains()
     {
-        _cluster.Reply = (_, request) => request.StartsWith("POST", StringComparison.Ordinal)
-            ? new { repair = "scrubbing" }
-            : new { repair = "idle", damaged = 1 };
+        _cluster.Reply = (_, request) => IsRead(request) ? new { repair = "idle", damaged = 1 } : new { repair = "scrubbing" };
 
         Assert.Equal(ExitCode.Failed, (await _cluster.Kv("repair --json")).Code);
     }
@@ -94,6 +92,7 @@ public sealed class IncompleteWorkSpec : IAsyncLifetime
         _cluster.Reply = (node, request) => request switch
         {
             "GET /v1/anti-entropy" => new { repair = "idle", pairs = 2, equal = Math.Min(polls[node]++, 2) },
+            "GET /v1/ring" => null,
             _ => new { repair = "scrubbing", pairs = 2 },
         };
 
@@ -187,4 +186,6 @@ public sealed class IncompleteWorkSpec : IAsyncLifetime
         Assert.Equal(ExitCode.Failed, code);
         Assert.Contains("has no finished backup", errors, StringComparison.Ordinal);
     }
+
+    private static bool IsRead(string request) => request.StartsWith("GET", StringComparison.Ordinal);
 }

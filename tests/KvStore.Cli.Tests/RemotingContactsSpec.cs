@@ -1,5 +1,5 @@
-using System.Text.Json;
 using KvStore.Cli.Nodes;
+using KvStore.Http.Contracts.Status;
 
 namespace KvStore.Cli.Tests;
 
@@ -15,7 +15,7 @@ public sealed class RemotingContactsSpec
     public async Task An_address_outside_precedes_the_advertised_ones_only_where_it_can_help(
         string entry, string? published, bool reachesAdvertised, string expected)
     {
-        var status = JsonSerializer.SerializeToElement(new
+        var status = PartialResponse.Of<NodeStatus>(new
         {
             address = "akka.ssl.tcp://kv@n2:4053",
             public_address = published,

@@ -1,7 +1,7 @@
-using System.Text.Json;
 using KvStore.Cli.LocalCluster;
 using KvStore.Cli.Membership;
 using KvStore.Cli.Nodes;
+using KvStore.Http.Contracts.Membership;
 
 namespace KvStore.Cli;
 
@@ -32,8 +32,8 @@ public sealed class RingNamesSpec
         Assert.Empty(RingSubcommands.LostAndNotReplaced(Ring(isReachable: false, replaces: Lost), id => id[..4]));
     }
 
-    private static JsonElement Ring(bool isReachable, string replaces, params string[] staged) =>
-        JsonSerializer.SerializeToElement(new
+    private static RingResponse Ring(bool isReachable, string replaces, params string[] staged) =>
+        PartialResponse.Of<RingResponse>(new
         {
             staged,
             members = new[] { new { node_id = Lost, reachable = isReachable } },

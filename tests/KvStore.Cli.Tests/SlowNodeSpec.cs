@@ -1,5 +1,6 @@
 using System.Text.Json;
 using KvStore.Cli.Nodes;
+using KvStore.Http.Contracts.Status;
 
 namespace KvStore.Cli.Tests;
 
@@ -18,12 +19,10 @@ public sealed class SlowNodeSpec
             JsonSerializer.Serialize(node.ToJson()));
     }
 
-    [Theory]
-    [InlineData("""{ "node_id": "c", "slow": null, "slow_because": null }""")]
-    [InlineData("""{ "node_id": "c" }""")]
-    public void A_member_that_is_not_reported_as_slow_is_not_listed(string member) =>
-        Assert.Empty(SlowNode.In([Status("a", member)]));
+    [Fact]
+    public void A_member_that_is_not_reported_as_slow_is_not_listed() =>
+        Assert.Empty(SlowNode.In([Status("a", """{ "node_id": "c", "slow": null, "slow_because": null }""")]));
 
-    private static JsonElement Status(string node, string member) =>
-        JsonSerializer.Deserialize<JsonElement>($$"""{ "node_id": "{{node}}", "members": [{{member}}] }""");
+    private static NodeStatus Status(string node, string member) =>
+        PartialResponse.Of<NodeStatus>($$"""{ "node_id": "{{node}}", "members": [{{member}}] }""");
 }

@@ -1,7 +1,7 @@
-using System.Text.Json;
 using KvStore.Cli.LocalCluster;
 using KvStore.Cli.Maintenance;
 using KvStore.Core.Health;
+using KvStore.Http.Contracts.Status;
 
 namespace KvStore.Cli;
 
@@ -85,8 +85,8 @@ public sealed class StartWaitSpec : IDisposable
         var split = StatusCommand.DescribeSplit([StatusOf("3", "1", "2"), StatusOf("1", "3"), StatusOf("2", "3")], id => id);
         Assert.Contains("node 1 is not in the same one as node 3.", split, StringComparison.Ordinal);
 
-        static JsonElement StatusOf(string id, params string[] others) =>
-            JsonSerializer.SerializeToElement(new { node_id = id, akka_split = others });
+        static NodeStatus StatusOf(string id, params string[] others) =>
+            PartialResponse.Of<NodeStatus>(new { node_id = id, akka_split = others });
     }
 
     private StartWait NewWait() => new(StartLog.FromEndOf(_log), _reports.Add);

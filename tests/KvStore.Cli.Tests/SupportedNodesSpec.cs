@@ -1,6 +1,7 @@
 using System.Net;
 using KvStore.Cli.LocalCluster;
 using KvStore.Cli.Nodes;
+using KvStore.Http.Contracts.Status;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Hosting;
 using Microsoft.AspNetCore.Http;
@@ -24,8 +25,23 @@ public sealed class SupportedNodesSpec
     }
 
     [Fact]
-    public async Task A_node_of_the_previous_release_is_accepted() =>
-        Assert.Equal("a", await Reach("""{ "node_id": "a", "version": "0.5.0", "level": 6 }"""));
+    public async Task A_node_of_the_previous_release_is_accepted()
+    {
+        var status = PartialResponse.Complete(typeof(NodeStatus), new { node_id = "a", version = "0.5.0", level = 6 });
+
+        Assert.Equal("a", await Reach(status.ToJsonString()));
+    }
+
+    [Theory]
+    [InlineData("""{ "status": "ok" }""")]
+    [InlineData("[]")]
+    [InlineData("<html></html>")]
+    public async Task Another_server_is_not_taken_for_a_node(string body)
+    {
+        var refusal = await Assert.ThrowsAsync<CliException>(() => Reach(body));
+
+        Assert.Contains("is not a node of KvStore", refusal.Message, StringComparison.Ordinal);
+    }
 
     /// <summary>Contacts a server that replies with a status, and returns the node id that kv has read.</summary>
     private static async Task<string?> Reach(string status)
@@ -40,6 +56,6 @@ public sealed class SupportedNodesSpec
 
         var (endpoint, answer) = await cluster.AnyNode(CancellationToken.None);
         endpoint.Dispose();
-        return answer.GetProperty("node_id").GetString();
+        return answer.NodeId;
     }
 }

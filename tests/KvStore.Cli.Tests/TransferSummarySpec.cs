@@ -1,6 +1,6 @@
-using System.Text.Json;
 using KvStore.Cli.Membership;
 using KvStore.Cli.Output;
+using KvStore.Http.Contracts.Membership;
 
 namespace KvStore.Cli.Tests;
 
@@ -40,8 +40,8 @@ public sealed class TransferSummarySpec
     public void Transfers_without_images_have_no_bytes() =>
         Assert.Equal(["a|is filled|3|a|", "a|sends|4|b|"], RowsOf(Parse(WithoutImages)));
 
-    private static JsonElement Parse(string json) => JsonSerializer.Deserialize<JsonElement>(json);
+    private static TransfersResponse Parse(string json) => PartialResponse.Of<TransfersResponse>(json);
 
-    private static IEnumerable<string> RowsOf(JsonElement answer) =>
+    private static IEnumerable<string> RowsOf(TransfersResponse answer) =>
         TransfersCommand.RowsOf("a", answer, id => id).Select(row => string.Join('|', row));
 }

@@ -2,6 +2,7 @@ using System.Diagnostics;
 using System.Net;
 using System.Text.Json;
 using KvStore.Cli.LocalCluster;
+using KvStore.Http.Contracts.Status;
 
 namespace KvStore.Cli;
 
@@ -83,7 +84,7 @@ public sealed class TwinDirectorySpec : IDisposable
         server.Start();
         _servers.Add(server);
         var data = Path.Combine(directory.NodeFolder(node), "data");
-        var status = new { schema = 1, node_id = node.Id, level = 7, directory = data };
+        var status = PartialResponse.Complete(typeof(NodeStatus), new { node_id = node.Id, level = 7, directory = data });
         _ = Answer(server, JsonSerializer.SerializeToUtf8Bytes(status));
     }
 

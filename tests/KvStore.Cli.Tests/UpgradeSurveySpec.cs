@@ -2,6 +2,7 @@ using System.Net;
 using KvStore.Cli.LocalCluster;
 using KvStore.Cli.Nodes;
 using KvStore.Cli.Upgrades;
+using KvStore.Http.Contracts.Status;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Hosting;
 using Microsoft.AspNetCore.Http;
@@ -37,7 +38,10 @@ public sealed class UpgradeSurveySpec : IDisposable
     {
         var host = context.Request.Host;
         var isStatus = context.Request.Path == NodeHttpClient.StatusPath && host.Port == 8080;
-        return context.Response.WriteAsync(isStatus ? StatusOf(host.Host) : "{}");
+        var reply = isStatus
+            ? PartialResponse.Complete(typeof(NodeStatus), StatusOf(host.Host))
+            : PartialResponse.Complete(FakeCluster.ResponseTo(context.Request), "{}");
+        return context.Response.WriteAsJsonAsync(reply);
     }
 
     private static string StatusOf(string node) => $$"""

@@ -1,8 +1,9 @@
 using System.Net;
 using System.Net.Sockets;
-using System.Text.Json;
 using KvStore.Cli.LocalCluster;
 using KvStore.Cli.Nodes;
+using KvStore.Http.Contracts.Maintenance;
+using KvStore.Http.Contracts.Status;
 using KvStore.TestSupport.Redis;
 using KvStore.Transport.Processes;
 
@@ -82,7 +83,7 @@ public sealed class WrongClusterSpec(AccountsFixture other) : IClassFixture<Acco
         using var endpoint = new NodeHttpClient($"127.0.0.1:{other.HttpPort}", keys, isVerified: true);
 
         var refusal = await Assert.ThrowsAsync<CliException>(
-            () => endpoint.Send(HttpMethod.Post, "/v1/compaction", CancellationToken.None));
+            () => endpoint.Send<CompactionResponse>(HttpMethod.Post, "/v1/compaction", CancellationToken.None));
 
         Assert.Equal(ExitCode.NothingThere, refusal.ExitCode);
         Assert.StartsWith("a node of another cluster answers", refusal.Message, StringComparison.Ordinal);
@@ -102,7 +103,7 @@ public sealed class WrongClusterSpec(AccountsFixture other) : IClassFixture<Acco
         var directory = Path.Combine(_folder, runsFrom, "1", "data");
         var addressee = new Addressee { Node = "a", Directory = ClusterDirectory.At(Own) };
 
-        Assert.Equal(matches, addressee.Matches(JsonSerializer.SerializeToElement(new { node_id = id, directory })));
+        Assert.Equal(matches, addressee.Matches(new StatusOrigin(id, Directory: directory)));
     }
 
     [Fact]

@@ -24,10 +24,11 @@ public sealed partial class LayeringSpec
             "KvStore.Redis.Commands", "KvStore.Storage", "KvStore.Transport", "KvStore.Upgrade", "KvStore.Wire",
         ],
         ["KvStore.Client"] = ["KvStore.Redis.Commands", "KvStore.Transport", "KvStore.Wire"],
-        ["KvStore.Ports"] = ["KvStore.Node", "KvStore.Redis.Commands"],
+        ["KvStore.Http.Contracts"] = ["KvStore.Backups"],
+        ["KvStore.Ports"] = ["KvStore.Http.Contracts", "KvStore.Node", "KvStore.Redis.Commands"],
         ["KvStore.Redis.Server"] = ["KvStore.Ports"],
         ["KvStore.DynamoDb.Server"] = ["KvStore.DynamoDb.Tables", "KvStore.Ports"],
-        ["KvStore.Http"] = ["KvStore.DynamoDb.Server", "KvStore.Redis.Server"],
+        ["KvStore.Http"] = ["KvStore.DynamoDb.Server", "KvStore.Http.Contracts", "KvStore.Redis.Server"],
         ["KvStore.Listeners"] = ["KvStore.DynamoDb.Server", "KvStore.Http", "KvStore.Redis.Server"],
         ["KvStore.Server"] = ["KvStore.Backups.S3", "KvStore.Listeners"],
         ["KvStore.Persistence"] = ["KvStore.Client"],
@@ -38,7 +39,7 @@ public sealed partial class LayeringSpec
         ["KvStore.Cli"] =
         [
             "KvStore.Backups", "KvStore.Backups.S3", "KvStore.Client", "KvStore.Data", "KvStore.DynamoDb.Tables",
-            "KvStore.Redis.Commands", "KvStore.Storage", "KvStore.Transfer", "KvStore.Upgrade",
+            "KvStore.Http.Contracts", "KvStore.Redis.Commands", "KvStore.Storage", "KvStore.Transfer", "KvStore.Upgrade",
         ],
         ["KvStore.Console"] = [],
     };

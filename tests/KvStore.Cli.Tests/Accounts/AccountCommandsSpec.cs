@@ -2,6 +2,7 @@ using System.Text;
 using System.Text.Json;
 using KvStore.Cli.Output;
 using KvStore.Core.Accounts;
+using KvStore.Http.Contracts.Accounts;
 
 namespace KvStore.Cli.Accounts;
 
@@ -183,10 +184,10 @@ public sealed class AccountCommandsSpec(AccountCommandsSpec.OpenNode node) : ICl
     public void The_entries_of_several_nodes_are_merged_by_time_and_the_newest_are_kept()
     {
         var merged = AuditCommand.Merge([("a", Log(5, 3, 1)), ("b", Log(4, 2))], limit: 4);
-        Assert.Equal(["b2", "a3", "b4", "a5"], merged.Select(line => line.Node + line.Entry.Text("time")));
+        Assert.Equal(["b2", "a3", "b4", "a5"], merged.Select(line => line.Node + line.Entry.Time));
 
-        static JsonElement Log(params int[] times) =>
-            JsonSerializer.SerializeToElement(new { entries = times.Select(time => new { time }) });
+        static AuditResponse Log(params int[] times) =>
+            PartialResponse.Of<AuditResponse>(new { entries = times.Select(time => new { time = $"{time}" }) });
     }
 
     private static Task<(int Code, string Output, string Errors)> Kv(AccountsFixture target, string line) =>

@@ -1,5 +1,5 @@
-using System.Text.Json;
 using KvStore.Cli.Maintenance;
+using KvStore.Http.Contracts.Status;
 
 namespace KvStore.Cli.Backups;
 
@@ -8,12 +8,16 @@ public sealed class BackupStatusSpec
     [Fact]
     public void The_status_shows_each_backup_once_with_the_latest_time_that_any_node_knows()
     {
-        using var statuses = JsonDocument.Parse("""
-            [{},
-             {"backups":[{"name":"a","restorable_through":null,"age_seconds":1,"summary":"Just joined.","fix":""}]},
-             {"backups":[{"name":"a","restorable_through":"t","age_seconds":900,"summary":"Was down.","fix":"Check."}]},
-             {"backups":[{"name":"a","restorable_through":"t","age_seconds":90,"summary":"Stalled.","fix":"Check."}]}]
-            """);
-        Assert.Equal("Stalled. Check.", Assert.Single(StatusCommand.DescribeBackups(statuses.RootElement.EnumerateArray())));
+        const string Time = "2026-01-31T12:00:00Z";
+        NodeStatus[] statuses =
+        [
+            PartialResponse.Of<NodeStatus>("{}"),
+            StatusWith(new { name = "a", age_seconds = 1, summary = "Just joined." }),
+            StatusWith(new { name = "a", restorable_through = Time, age_seconds = 900, summary = "Was down.", fix = "Check." }),
+            StatusWith(new { name = "a", restorable_through = Time, age_seconds = 90, summary = "Stalled.", fix = "Check." }),
+        ];
+        Assert.Equal("Stalled. Check.", Assert.Single(StatusCommand.DescribeBackups(statuses)));
+
+        static NodeStatus StatusWith(object backup) => PartialResponse.Of<NodeStatus>(new { backups = new[] { backup } });
     }
 }

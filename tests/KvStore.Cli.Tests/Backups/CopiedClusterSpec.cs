@@ -5,6 +5,7 @@ using KvStore.Cli.LocalCluster;
 using KvStore.Cli.Nodes;
 using KvStore.Core.Identity;
 using KvStore.Core.Placement;
+using KvStore.Http.Contracts.Status;
 
 namespace KvStore.Cli.Backups;
 
@@ -73,18 +74,17 @@ public sealed class CopiedClusterSpec : IDisposable
         while (_server.IsListening)
         {
             var response = (await _server.GetContextAsync()).Response;
-            var status = new
+            var status = PartialResponse.Complete(typeof(NodeStatus), new
             {
-                Schema = 1,
-                NodeId = Node,
-                Cluster = new ClusterId(7, 7),
-                RingEpoch = RingEpoch.None.Next(),
-                Members = new[] { new { NodeId = Node, Reachable = true } },
-                Level = ClusterVersion.V6,
-                Directory = _directory,
-            };
+                node_id = $"{Node}",
+                cluster = $"{new ClusterId(7, 7)}",
+                ring_epoch = $"{RingEpoch.None.Next()}",
+                members = new[] { new { node_id = $"{Node}", reachable = true } },
+                level = ClusterVersion.V6,
+                directory = _directory,
+            });
             response.ContentType = "application/json";
-            response.Close(JsonSerializer.SerializeToUtf8Bytes(status, BackupJson.Options), willBlock: false);
+            response.Close(JsonSerializer.SerializeToUtf8Bytes(status), willBlock: false);
         }
     }
 }

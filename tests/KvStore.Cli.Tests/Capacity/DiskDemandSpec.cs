@@ -1,6 +1,6 @@
-using System.Text.Json;
 using KvStore.Core.Buckets;
 using KvStore.Core.Identity;
+using KvStore.Http.Contracts.Status;
 using KvStore.Transfer.Loading;
 
 namespace KvStore.Cli.Capacity;
@@ -46,7 +46,7 @@ public sealed class DiskDemandSpec
         return new BucketLoad(BucketName.Default, BucketDefinition.Default(3), volume);
     }
 
-    private static JsonElement Status(params long?[] freeBytes) => JsonSerializer.SerializeToElement(new
+    private static NodeStatus Status(params long?[] freeBytes) => PartialResponse.Of<NodeStatus>(new
     {
         quorum = new { n = 3 },
         members = freeBytes.Select((free, number) => new { address = $"node{number}", free_bytes = free }),

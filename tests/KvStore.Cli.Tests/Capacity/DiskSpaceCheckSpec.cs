@@ -1,7 +1,7 @@
-using System.Text.Json;
 using KvStore.Cli.Backups;
 using KvStore.Core.Buckets;
 using KvStore.Core.Identity;
+using KvStore.Http.Contracts.Status;
 using KvStore.Transfer.Loading;
 
 namespace KvStore.Cli.Capacity;
@@ -13,7 +13,7 @@ public sealed class DiskSpaceCheckSpec
 {
     private const int ValueBytes = 1000;
 
-    private static readonly JsonElement Status = JsonSerializer.SerializeToElement(
+    private static readonly NodeStatus Status = PartialResponse.Of<NodeStatus>(
         new { quorum = new { n = 1 }, members = new[] { new { address = "node", free_bytes = 10 * ValueBytes } } });
 
     [Fact]

@@ -1,5 +1,13 @@
 using System.Collections.Concurrent;
 using System.Net;
+using KvStore.Http.Contracts.Accounts;
+using KvStore.Http.Contracts.Buckets;
+using KvStore.Http.Contracts.Journals;
+using KvStore.Http.Contracts.Keys;
+using KvStore.Http.Contracts.Maintenance;
+using KvStore.Http.Contracts.Membership;
+using KvStore.Http.Contracts.Outcomes;
+using KvStore.Http.Contracts.Status;
 using KvStore.Wire;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Hosting;
@@ -37,8 +45,11 @@ internal sealed class FakeCluster : IAsyncDisposable
     /// <summary>An address that closes every connection.</summary>
     public string Closed { get; private set; } = "";
 
-    /// <summary>Returns a node's reply to a request such as "GET /v1/ring", or null for an empty one.</summary>
+    /// <summary>Returns the fields that matter in a node's reply to a request such as "GET /v1/ring", or null.</summary>
     public Func<int, string, object?> Reply { get; set; } = (_, _) => null;
+
+    /// <summary>A required field that the replies to requests other than those for the status lack.</summary>
+    public string? OmittedField { get; set; }
 
     public string Safety { get; set; } = "safe";
 
@@ -93,11 +104,32 @@ internal sealed class FakeCluster : IAsyncDisposable
             context.Response.StatusCode = StatusCodes.Status421MisdirectedRequest;
             return context.Response.WriteAsJsonAsync(new { message = "This is another node." });
         }
-        if (context.Request.Path == "/v1/status") return context.Response.WriteAsJsonAsync(StatusOf(node));
+        if (context.Request.Path == "/v1/status")
+            return context.Response.WriteAsJsonAsync(PartialResponse.Complete(typeof(NodeStatus), StatusOf(node)));
         var request = $"{context.Request.Method} {context.Request.Path}{context.Request.QueryString}";
         Requests.Enqueue((node, request));
-        return context.Response.WriteAsJsonAsync(Reply(node, request) ?? new { schema = 1 });
+        var reply = PartialResponse.Complete(ResponseTo(context.Request), Reply(node, request) ?? "{}").AsObject();
+        if (OmittedField is not null) reply.Remove(OmittedField);
+        return context.Response.WriteAsJsonAsync(reply);
     }
+
+    public static Type ResponseTo(HttpRequest request) => (request.Method, request.Path.Value!.Split('/')[2..]) switch
+    {
+        ("GET", ["stats"]) => typeof(StatsResponse),
+        ("GET", ["hints"]) => typeof(HintsResponse),
+        ("GET", ["anti-entropy"]) => typeof(AntiEntropyResponse),
+        ("GET", ["ring"]) => typeof(RingResponse),
+        ("GET", ["ring", "transfers"]) => typeof(TransfersResponse),
+        ("GET", ["sites"]) => typeof(SitesResponse),
+        ("GET", ["buckets"]) => typeof(BucketsResponse),
+        ("GET", ["explain"]) => typeof(ExplainResponse),
+        ("GET", ["audit"]) => typeof(AuditResponse),
+        ("GET", ["whoami"]) => typeof(WhoAmIResponse),
+        ("POST", ["repair"]) => typeof(RepairResponse),
+        ("POST", ["journals", _, "purge"]) => typeof(PurgeResponse),
+        (_, ["compaction"]) => typeof(CompactionResponse),
+        _ => typeof(ChangeResponse),
+    };
 
     private object StatusOf(int node) => new
     {

@@ -18,12 +18,12 @@ public sealed class ShownRecordSpec
     public void A_payload_is_shown_as_JSON_only_if_all_of_it_is_JSON(string stored, int maxBytes, string format, string payload)
     {
         var value = new SerializedValue(-5, "Type", Encoding.UTF8.GetBytes(stored));
-        var shown = ShownRecord.Of(Key.Of("a"), new SnapshotHeader(1, 0, default, 1), value.Encode().ToArray(), maxBytes);
+        var shown = ShownRecords.Of(Key.Of("a"), new SnapshotHeader(1, 0, default, 1), value.Encode().ToArray(), maxBytes);
         Assert.Equal((format, payload, maxBytes < 99), (shown.Format, shown.Payload, shown.Cut));
         Assert.Equal($"-5 Type {value.Bytes.Length}", $"{shown.Serializer} {shown.Manifest} {shown.Bytes}");
     }
 
     [Fact]
     public void A_malformed_event_is_shown_as_its_bytes() =>
-        Assert.Equal("/w==", ShownRecord.Of(1, Key.Of("a"), new JournalEvent(1, [], new byte[] { 0xFF }), 99).Payload);
+        Assert.Equal("/w==", ShownRecords.Of(1, Key.Of("a"), new JournalEvent(1, [], new byte[] { 0xFF }), 99).Payload);
 }

@@ -1,5 +1,6 @@
 using Akka.Actor;
 using KvStore.Core.Placement;
+using KvStore.Http.Contracts.Outcomes;
 using KvStore.Http.Palettes;
 using KvStore.Node;
 using Microsoft.AspNetCore.Http;
@@ -102,8 +103,8 @@ public sealed class KvPaletteSpec() : ActorSpec(TestNodes.ConfigOf(TestNodes.Alo
     {
         const string message = "These nodes have not confirmed the change: 6f1d.";
 
-        var unconfirmed = ResponseLines.Of(Results.Json(new { outcome = "done", message }), last: "set");
-        var confirmed = ResponseLines.Of(Results.Json(new { outcome = "done", message = "" }), last: "set");
+        var unconfirmed = ResponseLines.Of(Results.Json(new ChangeResponse("done", message, "1.2")), last: "set");
+        var confirmed = ResponseLines.Of(Results.Json(new ChangeResponse("done", "", "1.2")), last: "set");
 
         Assert.Equal(message, Assert.IsType<ErroredCommandResponse>(Assert.Single(unconfirmed)).Msg);
         Assert.Equal("set", confirmed[^1].Msg);

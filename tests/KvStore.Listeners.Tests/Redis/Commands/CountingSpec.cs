@@ -10,6 +10,7 @@ using KvStore.Core.Counting;
 using KvStore.Core.Identity;
 using KvStore.Core.Placement;
 using KvStore.Http.Api;
+using KvStore.Http.Contracts;
 using KvStore.Node;
 using KvStore.Node.Counting;
 using KvStore.Ports;
@@ -163,7 +164,8 @@ public sealed class CountingSpec() : ActorSpec(TestNodes.ConfigOf(TestNodes.Alon
 
     private async Task<string> Buckets() =>
         JsonSerializer.Serialize(
-            ((IValueHttpResult)await BucketEndpoints.List(_node.Ring, Rights.All, _listener.Spaces.Counting)).Value);
+            ((IValueHttpResult)await BucketEndpoints.List(_node.Ring, Rights.All, _listener.Spaces.Counting)).Value,
+            ApiJson.Options);
 
     private async Task<string> Ask(string command, RespSession? session = null)
     {
