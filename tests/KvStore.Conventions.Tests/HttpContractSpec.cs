@@ -9,8 +9,8 @@ public sealed partial class HttpContractSpec
     public void Kv_reads_no_field_of_a_response_by_its_name() =>
         Repository.AssertNone(
             from file in Repository.FilesUnder("src/KvStore.Cli", ".cs")
-            from Match found in FieldByName().Matches(Repository.Text(file))
-            select $"{file}: {found.Value}",
+            from found in FieldsByNameIn(Repository.Text(file))
+            select $"{file}: {found}",
             "Read the response into its record in KvStore.Http.Contracts:");
 
     [Fact]
@@ -27,16 +27,28 @@ public sealed partial class HttpContractSpec
     [InlineData("status.TryGetProperty(name, out var value)", true)]
     [InlineData("""ring.Items("members")""", true)]
     [InlineData("""reply.Member("epoch")""", true)]
-    [InlineData("""printed["outcome"]""", true)]
+    [InlineData("""Json.AsReceived(reply)["outcome"]""", true)]
+    [InlineData("""match.Groups["date"]""", false)]
     [InlineData("""table.MemberText("TableStatus")""", false)]
-    [InlineData("""new TextTable(["node"])""", false)]
+    [InlineData("""Json.AsReceived(reply); new TextTable(["node"])""", false)]
     public void A_field_by_name_is_found_however_it_is_read(string code, bool isFound) =>
-        Assert.Equal(isFound, FieldByName().IsMatch(code));
+        Assert.Equal(isFound, FieldsByNameIn(code).Any());
 
-    /// <summary>The API's fields are in lower case, and DynamoDB's members begin with a capital.</summary>
-    [GeneratedRegex(
-        """GetProperty\((?!"[A-Z])|\.(Text|Number|Is|Items|Member|MemberText|Elements)\("[a-z_0-9]+"\)|[\w)!?]\["[a-z_0-9]+"\]""")]
-    private static partial Regex FieldByName();
+    private static IEnumerable<string> FieldsByNameIn(string code)
+    {
+        IEnumerable<Match> indexers = UsesJsonNodes().IsMatch(code) ? Indexer().Matches(code) : Array.Empty<Match>();
+        return Reader().Matches(code).Concat(indexers).Select(found => found.Value);
+    }
+
+    /// <summary>The API's fields are in lower case. The members of DynamoDB's JSON begin with a capital.</summary>
+    [GeneratedRegex("""GetProperty\((?!"[A-Z])|\.(Text|Number|Is|Flag|Items|Member|MemberText|Elements)\("[a-z_0-9]+"\)""")]
+    private static partial Regex Reader();
+
+    [GeneratedRegex("""[\w)!?]\["[a-z_0-9]+"\]""")]
+    private static partial Regex Indexer();
+
+    [GeneratedRegex("JsonNode|JsonObject|AsReceived")]
+    private static partial Regex UsesJsonNodes();
 
     [GeneratedRegex(@"\bnew\s*\{")]
     private static partial Regex AnonymousObject();
