@@ -2,7 +2,7 @@ using System.Text.Encodings.Web;
 using System.Text.Json;
 using System.Text.Json.Serialization.Metadata;
 using KvStore.Http.Contracts.Keys;
-using KvStore.Http.Contracts.Status;
+using KvStore.Http.Contracts.Nodes;
 
 namespace KvStore.Http.Contracts;
 

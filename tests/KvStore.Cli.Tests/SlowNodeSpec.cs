@@ -1,6 +1,6 @@
 using System.Text.Json;
 using KvStore.Cli.Nodes;
-using KvStore.Http.Contracts.Status;
+using KvStore.Http.Contracts.Nodes;
 
 namespace KvStore.Cli.Tests;
 

@@ -1,7 +1,7 @@
 using KvStore.Cli.LocalCluster;
 using KvStore.Cli.Maintenance;
 using KvStore.Core.Health;
-using KvStore.Http.Contracts.Status;
+using KvStore.Http.Contracts.Nodes;
 
 namespace KvStore.Cli;
 

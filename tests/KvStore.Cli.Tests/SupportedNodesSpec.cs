@@ -1,7 +1,7 @@
 using System.Net;
 using KvStore.Cli.LocalCluster;
 using KvStore.Cli.Nodes;
-using KvStore.Http.Contracts.Status;
+using KvStore.Http.Contracts.Nodes;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Hosting;
 using Microsoft.AspNetCore.Http;

@@ -2,7 +2,7 @@ using System.Net;
 using KvStore.Cli.LocalCluster;
 using KvStore.Cli.Nodes;
 using KvStore.Cli.Upgrades;
-using KvStore.Http.Contracts.Status;
+using KvStore.Http.Contracts.Nodes;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Hosting;
 using Microsoft.AspNetCore.Http;

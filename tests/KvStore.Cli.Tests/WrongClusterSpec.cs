@@ -3,7 +3,7 @@ using System.Net.Sockets;
 using KvStore.Cli.LocalCluster;
 using KvStore.Cli.Nodes;
 using KvStore.Http.Contracts.Maintenance;
-using KvStore.Http.Contracts.Status;
+using KvStore.Http.Contracts.Nodes;
 using KvStore.TestSupport.Redis;
 using KvStore.Transport.Processes;
 

@@ -2,7 +2,7 @@ using System.Collections.Concurrent;
 using KvStore.Backups.Full;
 using KvStore.Cli.Nodes;
 using KvStore.Core.Identity;
-using KvStore.Http.Contracts.Status;
+using KvStore.Http.Contracts.Nodes;
 
 namespace KvStore.Cli.Backups;
 

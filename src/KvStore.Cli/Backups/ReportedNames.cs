@@ -1,7 +1,7 @@
 using KvStore.Backups.Continuous;
 using KvStore.Backups.Full;
 using KvStore.Cli.Nodes;
-using KvStore.Http.Contracts.Status;
+using KvStore.Http.Contracts.Nodes;
 
 namespace KvStore.Cli.Backups;
 

@@ -7,7 +7,7 @@ using KvStore.Core.Binary;
 using KvStore.Core.Buckets;
 using KvStore.Core.Identity;
 using KvStore.Core.Placement;
-using KvStore.Http.Contracts.Status;
+using KvStore.Http.Contracts.Nodes;
 using KvStore.Transfer;
 using KvStore.Transfer.Keys;
 using KvStore.Transfer.Loading;

@@ -1,4 +1,4 @@
-using KvStore.Http.Contracts.Status;
+using KvStore.Http.Contracts.Nodes;
 using KvStore.Transfer.Loading;
 
 namespace KvStore.Cli.Capacity;

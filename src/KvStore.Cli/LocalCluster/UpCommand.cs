@@ -8,7 +8,7 @@ using KvStore.Cli.Nodes;
 using KvStore.Cli.Output;
 using KvStore.Cli.Upgrades;
 using KvStore.Core.Buckets;
-using KvStore.Http.Contracts.Status;
+using KvStore.Http.Contracts.Nodes;
 using KvStore.Transport.Delays;
 
 namespace KvStore.Cli.LocalCluster;

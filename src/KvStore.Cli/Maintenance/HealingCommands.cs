@@ -3,7 +3,7 @@ using KvStore.Cli.Commands;
 using KvStore.Cli.Nodes;
 using KvStore.Cli.Output;
 using KvStore.Http.Contracts.Maintenance;
-using KvStore.Http.Contracts.Status;
+using KvStore.Http.Contracts.Nodes;
 
 namespace KvStore.Cli.Maintenance;
 

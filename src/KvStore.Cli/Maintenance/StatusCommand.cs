@@ -4,7 +4,7 @@ using KvStore.Cli.LocalCluster;
 using KvStore.Cli.Membership;
 using KvStore.Cli.Nodes;
 using KvStore.Cli.Output;
-using KvStore.Http.Contracts.Status;
+using KvStore.Http.Contracts.Nodes;
 
 namespace KvStore.Cli.Maintenance;
 

@@ -5,8 +5,8 @@ using KvStore.Cli.LocalCluster;
 using KvStore.Cli.Nodes;
 using KvStore.Cli.Output;
 using KvStore.Http.Contracts.Membership;
+using KvStore.Http.Contracts.Nodes;
 using KvStore.Http.Contracts.Outcomes;
-using KvStore.Http.Contracts.Status;
 
 namespace KvStore.Cli.Membership;
 

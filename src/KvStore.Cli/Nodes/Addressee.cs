@@ -1,6 +1,6 @@
 using System.Net.Http.Headers;
 using KvStore.Cli.LocalCluster;
-using KvStore.Http.Contracts.Status;
+using KvStore.Http.Contracts.Nodes;
 using KvStore.Wire;
 
 namespace KvStore.Cli.Nodes;

@@ -3,7 +3,7 @@ using System.Globalization;
 using KvStore.Cli.LocalCluster;
 using KvStore.Http.Contracts;
 using KvStore.Http.Contracts.Membership;
-using KvStore.Http.Contracts.Status;
+using KvStore.Http.Contracts.Nodes;
 
 namespace KvStore.Cli.Nodes;
 

@@ -1,6 +1,6 @@
 using Akka.Configuration;
 using KvStore.Client;
-using KvStore.Http.Contracts.Status;
+using KvStore.Http.Contracts.Nodes;
 using KvStore.Wire;
 
 namespace KvStore.Cli.Nodes;

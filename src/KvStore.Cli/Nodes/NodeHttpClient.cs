@@ -4,8 +4,8 @@ using System.Text.Json;
 using KvStore.Core.Accounts;
 using KvStore.Http.Contracts;
 using KvStore.Http.Contracts.Membership;
+using KvStore.Http.Contracts.Nodes;
 using KvStore.Http.Contracts.Outcomes;
-using KvStore.Http.Contracts.Status;
 
 namespace KvStore.Cli.Nodes;
 

@@ -1,5 +1,5 @@
 using System.Net.Sockets;
-using KvStore.Http.Contracts.Status;
+using KvStore.Http.Contracts.Nodes;
 
 namespace KvStore.Cli.Nodes;
 

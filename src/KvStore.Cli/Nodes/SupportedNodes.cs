@@ -1,5 +1,5 @@
 using KvStore.Core.Placement;
-using KvStore.Http.Contracts.Status;
+using KvStore.Http.Contracts.Nodes;
 
 namespace KvStore.Cli.Nodes;
 

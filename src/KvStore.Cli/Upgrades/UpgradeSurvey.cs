@@ -3,7 +3,7 @@ using KvStore.Core.Coordination;
 using KvStore.Http.Contracts.Buckets;
 using KvStore.Http.Contracts.Maintenance;
 using KvStore.Http.Contracts.Membership;
-using KvStore.Http.Contracts.Status;
+using KvStore.Http.Contracts.Nodes;
 
 namespace KvStore.Cli.Upgrades;
 

@@ -1,6 +1,6 @@
 using Akka.Actor;
 using KvStore.Http.Contracts.Maintenance;
-using KvStore.Http.Contracts.Status;
+using KvStore.Http.Contracts.Nodes;
 using KvStore.Node;
 using KvStore.Node.AntiEntropy;
 using KvStore.Node.Hints;

@@ -1,8 +1,8 @@
 using KvStore.Core.Membership;
 using KvStore.Core.Placement;
 using KvStore.Http.Contracts.Membership;
+using KvStore.Http.Contracts.Nodes;
 using KvStore.Http.Contracts.Outcomes;
-using KvStore.Http.Contracts.Status;
 using KvStore.Node;
 using KvStore.Node.RingOwner;
 using Microsoft.AspNetCore.Builder;

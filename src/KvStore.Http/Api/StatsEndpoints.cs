@@ -1,4 +1,4 @@
-using KvStore.Http.Contracts.Status;
+using KvStore.Http.Contracts.Nodes;
 using KvStore.Node;
 using KvStore.Redis.Server;
 using Microsoft.AspNetCore.Builder;

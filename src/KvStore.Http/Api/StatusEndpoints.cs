@@ -4,7 +4,7 @@ using KvStore.Core.Coordination;
 using KvStore.Core.Health;
 using KvStore.Core.Identity;
 using KvStore.Core.Placement;
-using KvStore.Http.Contracts.Status;
+using KvStore.Http.Contracts.Nodes;
 using KvStore.Node;
 using KvStore.Node.Clocks;
 using KvStore.Node.Health;

@@ -5,7 +5,7 @@ using KvStore.Core.Health;
 using KvStore.Core.Identity;
 using KvStore.Core.Placement;
 using KvStore.Http.Api;
-using KvStore.Http.Contracts.Status;
+using KvStore.Http.Contracts.Nodes;
 using KvStore.Http.WebUi.History;
 using KvStore.Http.WebUi.Playing;
 using KvStore.Http.WebUi.Responses;

@@ -1,5 +1,5 @@
 using KvStore.Cli.Maintenance;
-using KvStore.Http.Contracts.Status;
+using KvStore.Http.Contracts.Nodes;
 
 namespace KvStore.Cli.Backups;
 

@@ -5,7 +5,7 @@ using KvStore.Cli.LocalCluster;
 using KvStore.Cli.Nodes;
 using KvStore.Core.Identity;
 using KvStore.Core.Placement;
-using KvStore.Http.Contracts.Status;
+using KvStore.Http.Contracts.Nodes;
 
 namespace KvStore.Cli.Backups;
 

@@ -1,6 +1,6 @@
 using KvStore.Core.Buckets;
 using KvStore.Core.Identity;
-using KvStore.Http.Contracts.Status;
+using KvStore.Http.Contracts.Nodes;
 using KvStore.Transfer.Loading;
 
 namespace KvStore.Cli.Capacity;

@@ -1,7 +1,7 @@
 using KvStore.Cli.Backups;
 using KvStore.Core.Buckets;
 using KvStore.Core.Identity;
-using KvStore.Http.Contracts.Status;
+using KvStore.Http.Contracts.Nodes;
 using KvStore.Transfer.Loading;
 
 namespace KvStore.Cli.Capacity;

@@ -20,7 +20,7 @@ public sealed partial class EveryRightSpec
         "* /metrics", "GET /login", "GET /page/{file?}", "GET /page/api/cluster", "GET /page/api/report", "GET /v1/status",
         "GET /v1/stats", "GET /v1/links", "GET /v1/hints", "GET /v1/anti-entropy", "GET /v1/compaction", "GET /v1/ring",
         "GET /v1/ring/transfers", "GET /v1/ring/departure", "GET /v1/buckets", "GET /v1/whoami", "GET /v1/tables",
-        "GET /v1/sites",
+        "GET /v1/sites", "GET /openapi.json",
     ];
 
     /// <summary>Administrative routes that change nothing, each with its query.</summary>

@@ -2,7 +2,7 @@ using System.Text.Json;
 using System.Text.Json.Nodes;
 using KvStore.Http.Api.OpenApi;
 using KvStore.Http.Contracts;
-using KvStore.Http.Contracts.Status;
+using KvStore.Http.Contracts.Nodes;
 using KvStore.Http.Contracts.Tables;
 using Microsoft.OpenApi;
 

@@ -1,5 +1,5 @@
 using KvStore.Core.Identity;
-using KvStore.Http.Contracts.Status;
+using KvStore.Http.Contracts.Nodes;
 using KvStore.Http.WebUi.History;
 
 namespace KvStore.Http.WebUi.Responses;

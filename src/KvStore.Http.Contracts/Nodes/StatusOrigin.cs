@@ -1,6 +1,6 @@
 using System.Text.Json;
 
-namespace KvStore.Http.Contracts.Status;
+namespace KvStore.Http.Contracts.Nodes;
 
 /// <summary>
 /// The fields of a <see cref="NodeStatus"/> that tell who has answered. Nothing is required, because that may be a node of any

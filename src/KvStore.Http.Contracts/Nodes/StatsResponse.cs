@@ -1,4 +1,4 @@
-namespace KvStore.Http.Contracts.Status;
+namespace KvStore.Http.Contracts.Nodes;
 
 /// <summary>The response to <c>GET /v1/stats</c>.</summary>
 internal sealed record StatsResponse(

@@ -1,7 +1,7 @@
 using System.Text.Json.Serialization;
 using KvStore.Http.Contracts.Membership;
 
-namespace KvStore.Http.Contracts.Status;
+namespace KvStore.Http.Contracts.Nodes;
 
 /// <summary>The response to <c>GET /v1/status</c>.</summary>
 internal sealed record NodeStatus : ApiResponse

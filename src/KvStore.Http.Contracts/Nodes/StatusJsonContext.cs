@@ -1,6 +1,6 @@
 using System.Text.Json.Serialization;
 
-namespace KvStore.Http.Contracts.Status;
+namespace KvStore.Http.Contracts.Nodes;
 
 /// <summary>
 /// Generated metadata for the status, which nearly every command of kv reads first. Precompiled, it takes half the time of
