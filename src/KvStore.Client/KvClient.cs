@@ -185,7 +185,7 @@ public sealed partial class KvClient : IAsyncDisposable, IDisposable
         .WithFallback(DistributedPubSub.DefaultConfig()); // The serializer for the cluster client's envelopes.
 
     /// <summary>Returns the ring as this client knows it: the members and the assignment of partitions.</summary>
-    public Task<Ring> GetRingAsync() => RingOf(ClientActor.AwaitRing.Instance);
+    internal Task<Ring> GetRingAsync() => RingOf(ClientActor.AwaitRing.Instance);
 
     /// <summary>
     /// Returns the time by which the nodes expire keys. Add a duration to it to compute a <see cref="PutOptions.ExpiresAt"/>

@@ -16,7 +16,7 @@ namespace KvStore.Data;
 /// <see cref="MarkCleanStop"/> and the next opening; (3) a directory that belongs to another node, cluster or program is rejected
 /// unchanged; (4) a data set that another node has permanently rejected is not opened again.
 /// </summary>
-public sealed class DataSet : IDisposable
+internal sealed class DataSet : IDisposable
 {
     /// <summary>The file that marks a directory from before a physical restore's first file until its last write.</summary>
     internal const string RestoringMarker = "RESTORING";

@@ -9,7 +9,7 @@ namespace KvStore.Data;
 /// <param name="Cluster">Its cluster; <see cref="ClusterId.None"/> until the node joins one.</param>
 /// <param name="DataSet">A random id that is fixed when the data set is created. A node that lost its data keeps its node id, but
 /// gets a new one of these.</param>
-public sealed record IdentityRecord(NodeId Node, ClusterId Cluster, ulong DataSet)
+internal sealed record IdentityRecord(NodeId Node, ClusterId Cluster, ulong DataSet)
 {
     /// <summary>
     /// The format of the whole data set. Incremented when a reader of the previous format would misread the data.

@@ -6,7 +6,7 @@ namespace KvStore.Data;
 /// <param name="DataSet">The random id of its data set.</param>
 /// <param name="Start">Its start number.</param>
 /// <param name="Process">The random id that its process generated when it started.</param>
-public readonly record struct PeerStartRecord(ulong DataSet, uint Start, ulong Process)
+internal readonly record struct PeerStartRecord(ulong DataSet, uint Start, ulong Process)
 {
     private const int Size = sizeof(uint) + 2 * sizeof(ulong);
 

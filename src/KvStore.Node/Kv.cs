@@ -42,9 +42,9 @@ public sealed class Kv : IExtension
     public KvClient Client => SharedClients.Of(_system).Local;
 
     /// <summary>
-    /// Completes with the node when all its replicas accept requests; for a joining node, when it has been admitted. Fails as
-    /// <see cref="KvNode.Start(ActorSystem, NodeSettings, NodeStartup)"/> does. A failure is permanent: a new start needs a new
-    /// actor system.
+    /// Completes with the node when all its replicas accept requests; for a joining node, when it has been admitted. Fails with
+    /// a <see cref="Data.DataSetException"/>, a <see cref="Storage.StorageException"/>, a <see cref="SettingsException"/> or a
+    /// <see cref="NodeStoppedException"/>. A failure is permanent: a new start needs a new actor system.
     /// </summary>
     public Task<KvNode> Started { get; }
 
@@ -78,7 +78,7 @@ public sealed class Kv : IExtension
 }
 
 /// <summary>Creates the <see cref="Kv"/> extension of an actor system.</summary>
-public sealed class KvProvider : ExtensionIdProvider<Kv>
+internal sealed class KvProvider : ExtensionIdProvider<Kv>
 {
     public override Kv CreateExtension(ExtendedActorSystem system) => new(system);
 }

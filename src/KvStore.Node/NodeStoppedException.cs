@@ -6,7 +6,7 @@ namespace KvStore.Node;
 public sealed class NodeStoppedException : Exception
 {
     /// <param name="isExcluded">Whether the node was removed from the ring. Otherwise the log has the reason.</param>
-    public NodeStoppedException(bool isExcluded)
+    internal NodeStoppedException(bool isExcluded)
         : this(isExcluded, rejoinsAt: null)
     {
     }

@@ -125,7 +125,7 @@ public sealed record EngineOptions
     /// sleep for the time that it returns. It is not called once level 0 is halfway from its compaction trigger to its slowdown
     /// trigger, so it never slows down writers.
     /// </summary>
-    public Func<long, TimeSpan>? CompactionDelay { get; init; }
+    internal Func<long, TimeSpan>? CompactionDelay { get; init; }
 
     /// <summary>The share of tombstones at which a table is compacted even if its level is not too large.</summary>
     public double TombstoneCompactionRatio { get; init; } = 0.5;
@@ -150,10 +150,10 @@ public sealed record EngineOptions
     /// <summary>Largest encoded <see cref="WriteBatch"/>.</summary>
     public int MaxBatchBytes { get; init; } = 64 << 20;
 
-    public IFileSystem FileSystem { get; init; } = RealFileSystem.Instance;
+    internal IFileSystem FileSystem { get; init; } = RealFileSystem.Instance;
 
     /// <summary>Creates the store's scheduler, which the store then owns; null uses real threads.</summary>
-    public Func<IEngineScheduler>? Scheduler { get; init; }
+    internal Func<IEngineScheduler>? Scheduler { get; init; }
 
     /// <summary>
     /// Set by an owner that repairs damage. Any failed read then marks its table and calls this, on any thread and possibly under

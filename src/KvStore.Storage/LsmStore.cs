@@ -71,7 +71,7 @@ public sealed class LsmStore : IDisposable
     }
 
     /// <summary>The number of the newest write that reads see.</summary>
-    public SequenceNumber LastSequence => _commits.Visible;
+    internal SequenceNumber LastSequence => _commits.Visible;
 
     /// <summary>The failure that has stopped writes, or null if the store is healthy.</summary>
     public StoreFailedException? Failure => _context.Health.Failure;
@@ -173,7 +173,7 @@ public sealed class LsmStore : IDisposable
     /// completes inline. Then <paramref name="isComplete"/> is true and the callback is not invoked, which saves a switch to an
     /// engine thread.
     /// </summary>
-    public WriteResult Submit(
+    internal WriteResult Submit(
         WriteBatch batch, Action<WriteCompletion> callback, out bool isComplete, WriteOptions options = default) =>
         Submit(batch, callback, options, mayComplete: true, out isComplete);
 
@@ -238,7 +238,7 @@ public sealed class LsmStore : IDisposable
     }
 
     /// <summary>Passes the pinned value to a custom sink, which allows reading without a copy.</summary>
-    public bool Get<TSink>(ReadOnlySpan<byte> key, StoreSnapshot? snapshot, ref TSink sink)
+    internal bool Get<TSink>(ReadOnlySpan<byte> key, StoreSnapshot? snapshot, ref TSink sink)
         where TSink : struct, IValueSink, allows ref struct
     {
         return Look(key, snapshot, cachedOnly: false, ref sink) == LookupState.Found;
@@ -249,7 +249,7 @@ public sealed class LsmStore : IDisposable
     /// callers that must not block on the disk. On <see cref="CachedLookup.NotCached"/>, call <see cref="Get{TSink}"/> from
     /// another thread, which loads the block into the cache.
     /// </summary>
-    public CachedLookup TryGetCached<TSink>(ReadOnlySpan<byte> key, StoreSnapshot? snapshot, ref TSink sink)
+    internal CachedLookup TryGetCached<TSink>(ReadOnlySpan<byte> key, StoreSnapshot? snapshot, ref TSink sink)
         where TSink : struct, IValueSink, allows ref struct
     {
         return Look(key, snapshot, cachedOnly: true, ref sink) switch
@@ -382,7 +382,7 @@ public sealed class LsmStore : IDisposable
     /// if a table is corrupt or the disk fills. <see cref="StoreStatistics.CompactionRemainingBytes"/> reports its progress.
     /// At its end, deleted data is also gone from the commit log and the manifest.
     /// </summary>
-    public void StartCompaction()
+    internal void StartCompaction()
     {
         lock (_context.Gate)
         {
@@ -396,7 +396,7 @@ public sealed class LsmStore : IDisposable
     /// Overrides <see cref="EngineOptions.Compression"/> and <see cref="EngineOptions.Level0Compression"/> until the store is
     /// closed. Existing tables keep their compression until a compaction rewrites them.
     /// </summary>
-    public void SetCompression(Compression compression, Compression level0Compression)
+    internal void SetCompression(Compression compression, Compression level0Compression)
     {
         if (!Enum.IsDefined(compression) || !Enum.IsDefined(level0Compression))
             throw new ArgumentException("The compression must be a member of its enumeration. Nothing was changed.");
@@ -407,7 +407,7 @@ public sealed class LsmStore : IDisposable
     internal void OmitFromFilters(Tables.KeyPattern keys) => _context.UnfilteredKeys = keys;
 
     /// <summary>Returns when no flush or compaction is due.</summary>
-    public void WaitForBackgroundWork() => _background.WaitIdle();
+    internal void WaitForBackgroundWork() => _background.WaitIdle();
 
     /// <summary>
     /// Creates a copy of the store in a new directory on the same file system. It uses hard links, so it takes little time and no

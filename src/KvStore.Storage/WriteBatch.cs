@@ -43,7 +43,7 @@ public sealed class WriteBatch
     /// writing those again. If the key was deleted since, or that value is shorter, the key is absent. Reads slow down with the
     /// number of a key's patches in the memtables, so put the whole value now and then.
     /// </summary>
-    public WriteBatch Patch(ReadOnlySpan<byte> key, ReadOnlySpan<byte> head, int keptBytes)
+    internal WriteBatch Patch(ReadOnlySpan<byte> key, ReadOnlySpan<byte> head, int keptBytes)
     {
         ArgumentOutOfRangeException.ThrowIfNegative(keptBytes);
         return Store(ValueKind.Patch, key, ValuePatch.Encode(head, keptBytes));

@@ -13,5 +13,5 @@ public readonly record struct WriteOptions
     /// Whether the write may use the space of <see cref="EngineOptions.ReserveBytes"/> on a full disk, as deletes do. Intended
     /// for small records that free space or that are essential to the caller.
     /// </summary>
-    public bool UsesReserve { get; init; }
+    internal bool UsesReserve { get; init; }
 }

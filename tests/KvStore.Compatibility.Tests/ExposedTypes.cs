@@ -27,7 +27,7 @@ internal static class ExposedTypes
     /// <summary>
     /// Returns the public and protected members that the type declares, except compiler-generated ones and those of every object.
     /// </summary>
-    public static IEnumerable<MemberInfo> Members(Type type) =>
+    private static IEnumerable<MemberInfo> Members(Type type) =>
         type.GetMembers(Declared).Where(member => member switch
         {
             MethodBase { IsSpecialName: true } and not ConstructorInfo => false,

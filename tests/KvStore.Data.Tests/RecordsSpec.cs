@@ -8,7 +8,7 @@ public sealed class RecordsSpec
 {
     private static readonly Incarnation Tenure = Incarnation.Of(new NodeId(1, 2), 3, 4);
 
-    public static TheoryData<ReplicaMeta> Metas => new()
+    public static TheoryData Metas => new TheoryData<ReplicaMeta>
     {
         ReplicaMeta.New,
         ReplicaMeta.ToBeFilled,
@@ -34,7 +34,7 @@ public sealed class RecordsSpec
 
     [Theory]
     [MemberData(nameof(Metas))]
-    public void A_replicas_meta_is_read_as_it_was_written_and_not_when_it_is_truncated(ReplicaMeta meta)
+    internal void A_replicas_meta_is_read_as_it_was_written_and_not_when_it_is_truncated(ReplicaMeta meta)
     {
         var bytes = ReplicaMetaCodec.Write(meta);
         Assert.True(ReplicaMetaCodec.TryRead(bytes, out var read));

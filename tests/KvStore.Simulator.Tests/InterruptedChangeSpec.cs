@@ -31,13 +31,13 @@ public sealed class InterruptedChangeSpec
     private ulong _requests;
 
     /// <summary>The long run has every kind of change, phase and node. The usual run has one case for each role.</summary>
-    public static TheoryData<string, MovePhase, int> Cases
+    public static TheoryData Cases
     {
         get
         {
             if (!LongForm.IsOn)
             {
-                return new()
+                return new TheoryData<string, MovePhase, int>
                 {
                     { "join", MovePhase.Done, 3 }, { "join", MovePhase.WriteBothReadOld, 0 },
                     { "leave", MovePhase.WriteBothReadNew, 1 }, { "replace", MovePhase.Done, 3 },
@@ -57,7 +57,7 @@ public sealed class InterruptedChangeSpec
     [Theory]
     [Trait("Run", "Release")]
     [MemberData(nameof(Cases))]
-    public void The_change_ends_without_the_node_and_keeps_the_data(string kind, MovePhase phase, int victim) =>
+    internal void The_change_ends_without_the_node_and_keeps_the_data(string kind, MovePhase phase, int victim) =>
         Run(kind, (ulong)((int)phase * 10 + victim), async (world, cluster) =>
         {
             var via = victim == 0 ? 1 : 0;

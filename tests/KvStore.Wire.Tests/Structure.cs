@@ -65,7 +65,11 @@ internal static class Structure
     }
 
     private static IEnumerable<PropertyInfo> Properties(Type type) => type
-        .GetProperties(BindingFlags.Public | BindingFlags.Instance)
+        .GetProperties(BindingFlags.Public | BindingFlags.NonPublic | BindingFlags.Instance)
+        .Where(property => property.GetMethod!.IsPublic || (property.GetMethod.IsAssembly && HidesItsState(type)))
         .Where(property => property.GetIndexParameters().Length == 0 && !property.PropertyType.IsByRefLike)
         .OrderBy(property => property.Name, StringComparer.Ordinal);
+
+    /// <summary>The public types of Core, such as the ring, show applications only a part of what is sent.</summary>
+    private static bool HidesItsState(Type type) => type.IsVisible && type.Assembly == typeof(Core.Placement.Ring).Assembly;
 }

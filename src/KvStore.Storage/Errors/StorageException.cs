@@ -32,14 +32,14 @@ public sealed class CorruptionException(string file, long offset, string detail)
 }
 
 /// <summary>A file is not in this engine's format, or was written by a newer release.</summary>
-public sealed class UnsupportedFormatException(string file, string detail)
+internal sealed class UnsupportedFormatException(string file, string detail)
     : StorageException($"{file} cannot be read: {detail}. Nothing was changed.")
 {
     public string File { get; } = file;
 }
 
 /// <summary>The operating system refused a call on a file.</summary>
-public class StorageIOException(string operation, string path, int errno, string detail)
+internal class StorageIOException(string operation, string path, int errno, string detail)
     : StorageException($"{operation} of {path} failed: {detail} (errno {errno}).")
 {
     public string Operation { get; } = operation;
@@ -51,7 +51,7 @@ public class StorageIOException(string operation, string path, int errno, string
 }
 
 /// <summary>A call on a file failed because no space is left.</summary>
-public sealed class DiskFullException(string operation, string path, int errno, string detail)
+internal sealed class DiskFullException(string operation, string path, int errno, string detail)
     : StorageIOException(operation, path, errno, detail);
 
 /// <summary>Another process, or another store in this one, has the directory open.</summary>
@@ -81,15 +81,15 @@ public sealed class StoreFailedException(string detail, Exception cause)
 }
 
 /// <summary>A key is empty or longer than the store allows. Nothing was changed.</summary>
-public sealed class InvalidKeyException(string message) : ArgumentException(message);
+internal sealed class InvalidKeyException(string message) : ArgumentException(message);
 
 /// <summary>A value or a batch is larger than the store allows. Nothing was changed.</summary>
-public sealed class TooLargeException(string message) : ArgumentException(message);
+internal sealed class TooLargeException(string message) : ArgumentException(message);
 
 /// <summary>The directory holds no store, and the options do not allow creating one.</summary>
-public sealed class StoreMissingException(string directory)
+internal sealed class StoreMissingException(string directory)
     : StorageException($"{directory} holds no store. Nothing was changed; give the right directory, or allow a new one.");
 
 /// <summary>The path of a store is a file, or cannot be a directory.</summary>
-public sealed class NotADirectoryException(string path)
+internal sealed class NotADirectoryException(string path)
     : StorageException($"{path} is not a directory. Nothing was changed; give a directory.");

@@ -1,7 +1,7 @@
 namespace KvStore.Storage.Format;
 
 /// <summary>The order of user keys: unsigned bytes, a prefix before its extensions.</summary>
-public sealed class ByteOrder : IComparer<byte[]>, IEqualityComparer<byte[]>
+internal sealed class ByteOrder : IComparer<byte[]>, IEqualityComparer<byte[]>
 {
     public static readonly ByteOrder Instance = new();
 

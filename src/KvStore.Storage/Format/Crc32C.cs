@@ -9,7 +9,7 @@ namespace KvStore.Storage.Format;
 /// fixed number of zero bytes, which is linear and so a table look-up (Gopal et al., "Fast CRC Computation for iSCSI Polynomial
 /// Using CRC32 Instruction", Intel 2011).
 /// </summary>
-public static unsafe class Crc32C
+internal static unsafe class Crc32C
 {
     private const int LongStride = 1024;
     private const int ShortStride = 128;

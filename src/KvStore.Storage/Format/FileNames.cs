@@ -3,7 +3,7 @@ using System.Globalization;
 namespace KvStore.Storage.Format;
 
 /// <summary>The kind of a file in a store's directory.</summary>
-public enum StoreFileKind
+internal enum StoreFileKind
 {
     /// <summary>A segment of the commit log.</summary>
     CommitLog,
@@ -19,7 +19,7 @@ public enum StoreFileKind
 }
 
 /// <summary>Formats and parses the names of a store's files.</summary>
-public static class FileNames
+internal static class FileNames
 {
     public const string Current = "CURRENT";
     public const string Lock = "LOCK";

@@ -4,7 +4,7 @@ namespace KvStore.Storage.Format;
 /// The permanent id of a store's file. Numbers increase and are never reused within a directory. A table's block checksums cover
 /// its number, so a file copied over another is detected.
 /// </summary>
-public readonly record struct FileNumber(ulong Value)
+internal readonly record struct FileNumber(ulong Value)
 {
     public override string ToString() => Value.ToString("D6", System.Globalization.CultureInfo.InvariantCulture);
 }

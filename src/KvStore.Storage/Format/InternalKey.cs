@@ -12,7 +12,7 @@ namespace KvStore.Storage.Format;
 /// 2. of one user key the newest comes first: trailers descend.
 /// So a seek to (key, n, <see cref="ValueKind.Lookup"/>) lands on the newest entry of key that a read at n may see.
 /// </summary>
-public static class InternalKey
+internal static class InternalKey
 {
     /// <summary>Bytes after the user key.</summary>
     public const int TrailerSize = 8;

@@ -1,7 +1,7 @@
 namespace KvStore.Storage.Format;
 
 /// <summary>The result of looking up a key in one sorted source.</summary>
-public enum LookupState
+internal enum LookupState
 {
     /// <summary>The source has no entry visible to the read; try the next older source.</summary>
     Absent,

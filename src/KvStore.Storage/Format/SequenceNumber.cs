@@ -8,10 +8,10 @@ namespace KvStore.Storage.Format;
 public readonly record struct SequenceNumber(ulong Value) : IComparable<SequenceNumber>
 {
     /// <summary>Before every write.</summary>
-    public static readonly SequenceNumber Zero = new(0);
+    internal static readonly SequenceNumber Zero = new(0);
 
     /// <summary>Above every write: a read at this number sees all there is.</summary>
-    public static readonly SequenceNumber Max = new((1UL << 56) - 1);
+    internal static readonly SequenceNumber Max = new((1UL << 56) - 1);
 
     public int CompareTo(SequenceNumber other) => Value.CompareTo(other.Value);
 

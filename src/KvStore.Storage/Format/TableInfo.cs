@@ -4,7 +4,7 @@ namespace KvStore.Storage.Format;
 /// The metadata of a finished table, kept in the manifest so that it is available without opening the file. Immutable, except for
 /// what is cached about the file.
 /// </summary>
-public sealed class TableInfo
+internal sealed class TableInfo
 {
     public required FileNumber Number { get; init; }
 

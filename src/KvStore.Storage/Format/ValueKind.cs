@@ -1,7 +1,7 @@
 namespace KvStore.Storage.Format;
 
 /// <summary>The kind of an entry. The numbers are stored in the commit log and in tables: never change or reuse one.</summary>
-public enum ValueKind : byte
+internal enum ValueKind : byte
 {
     /// <summary>A tombstone: the key has no value from here on.</summary>
     Delete = 0,

@@ -5,7 +5,7 @@ namespace KvStore.Storage.Format;
 /// <summary>
 /// Unsigned numbers of variable length: seven bits a byte, lowest first, the top bit set on all but the last.
 /// </summary>
-public static class Varint
+internal static class Varint
 {
     /// <summary>The most bytes that a 64-bit number takes.</summary>
     public const int MaxSize = 10;

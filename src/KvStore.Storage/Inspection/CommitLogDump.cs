@@ -6,7 +6,7 @@ using KvStore.Storage.Vfs;
 namespace KvStore.Storage.Inspection;
 
 /// <summary>Prints the batches of one commit log segment and how the segment ends.</summary>
-public static class CommitLogDump
+internal static class CommitLogDump
 {
     /// <param name="path">The segment; its name must carry its number, as in <c>000123.log</c>.</param>
     /// <param name="output">Receives the output.</param>

@@ -5,7 +5,7 @@ using KvStore.Storage.Vfs;
 namespace KvStore.Storage.Inspection;
 
 /// <summary>Prints the edits of a manifest, and the set of tables that they amount to.</summary>
-public static class ManifestDump
+internal static class ManifestDump
 {
     /// <param name="path">The manifest, as in <c>MANIFEST-000004</c>.</param>
     /// <param name="output">Receives the output.</param>

@@ -9,7 +9,7 @@ namespace KvStore.Storage.Inspection;
 /// Reads every byte of a closed store, and reports for each file whether it is intact. It continues after damage, so that one run
 /// finds all of it. It repairs nothing.
 /// </summary>
-public static class StoreVerification
+internal static class StoreVerification
 {
     /// <param name="directory">The store's directory, or a checkpoint.</param>
     /// <param name="output">Receives a line for each file, and a final line with the outcome.</param>

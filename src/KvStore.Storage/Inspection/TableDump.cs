@@ -6,7 +6,7 @@ using KvStore.Storage.Vfs;
 namespace KvStore.Storage.Inspection;
 
 /// <summary>Prints an SSTable's properties and optionally its blocks and entries, then verifies it.</summary>
-public static class TableDump
+internal static class TableDump
 {
     /// <param name="path">The table; its name must carry its number, as in <c>000123.sst</c>.</param>
     /// <param name="output">Receives the output.</param>

@@ -5,7 +5,7 @@ namespace KvStore.Storage.Iterators;
 /// structs, so that each destination (a span, a buffer writer, a new array) gets specialized code with no allocation of its own.
 /// A read calls one of the methods, at most once.
 /// </summary>
-public interface IValueSink
+internal interface IValueSink
 {
     void Accept(ReadOnlySpan<byte> value);
 

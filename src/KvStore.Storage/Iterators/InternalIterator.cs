@@ -13,7 +13,7 @@ namespace KvStore.Storage.Iterators;
 /// <para>They are not asserted, because a failed read can leave an iterator without a position. <c>MergingIteratorProperties</c>,
 /// <c>LevelIteratorProperties</c> and <c>TableDamageSpec</c> check them.</para>
 /// </summary>
-public abstract class InternalIterator : IDisposable
+internal abstract class InternalIterator : IDisposable
 {
     public abstract bool Valid { get; }
 

@@ -7,7 +7,7 @@ namespace KvStore.Storage.Iterators;
 /// Iterates over the tables of one level as a single sequence, in both directions, with one table open at a time. The tables must
 /// be sorted and must not overlap.
 /// </summary>
-public sealed class LevelIterator(
+internal sealed class LevelIterator(
     TableCache cache, IReadOnlyList<TableInfo> tables, bool fillCache = true, bool sequential = false) : InternalIterator
 {
     private TableLease _lease;

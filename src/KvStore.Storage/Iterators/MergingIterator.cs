@@ -15,7 +15,7 @@ namespace KvStore.Storage.Iterators;
 /// 3. The first eight bytes of each child's key are cached as a number, so that most comparisons read no key.</para>
 /// <para>Asserting them would compare keys at each step. <c>MergingIteratorProperties</c> checks them.</para>
 /// </summary>
-public sealed class MergingIterator : InternalIterator
+internal sealed class MergingIterator : InternalIterator
 {
     private readonly InternalIterator[] _children;
     private readonly Source[] _heap;

@@ -1,7 +1,7 @@
 namespace KvStore.Storage.Scheduling;
 
 /// <summary>The kinds of background work. Each has its own queue, so that one kind never waits behind another.</summary>
-public enum JobLane
+internal enum JobLane
 {
     /// <summary>Log syncs and their callbacks. A writer waits for each.</summary>
     Commit,
@@ -17,7 +17,7 @@ public enum JobLane
 /// The engine's only source of threads, timers, time and waiting. <see cref="ThreadedScheduler"/> is the real one;
 /// <see cref="ManualScheduler"/> runs everything on the calling thread, in an order that depends on nothing but the calls.
 /// </summary>
-public interface IEngineScheduler : IDisposable
+internal interface IEngineScheduler : IDisposable
 {
     /// <summary>Monotonic time since some start.</summary>
     TimeSpan Now { get; }

@@ -6,7 +6,7 @@ namespace KvStore.Storage.Scheduling;
 /// give the same order, so a store with this scheduler and an in-memory file system is deterministic. One thread runs the jobs;
 /// others may enqueue jobs concurrently.
 /// </summary>
-public sealed class ManualScheduler : IEngineScheduler
+internal sealed class ManualScheduler : IEngineScheduler
 {
     private readonly Queue<Action>[] _lanes = [.. Enum.GetValues<JobLane>().Select(_ => new Queue<Action>())];
     private readonly PriorityQueue<Delayed, (TimeSpan Due, long Order)> _timers = new();

@@ -6,7 +6,7 @@ namespace KvStore.Storage.Scheduling;
 /// A scheduler with real threads: one for syncs, one for flushes, and several for compactions. Owned by one store. Disposing it
 /// waits for running jobs and drops the others.
 /// </summary>
-public sealed class ThreadedScheduler : IEngineScheduler
+internal sealed class ThreadedScheduler : IEngineScheduler
 {
     private readonly Lane[] _lanes = [.. Enum.GetValues<JobLane>().Select(_ => new Lane())];
     private readonly List<Thread> _threads = [];

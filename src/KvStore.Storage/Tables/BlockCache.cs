@@ -15,7 +15,7 @@ namespace KvStore.Storage.Tables;
 /// <para>Insertions and evictions assert the capacity and the state of their slots. Lookups assert nothing, so
 /// <c>BlockCacheSpec</c> checks them.</para>
 /// </summary>
-public sealed unsafe class BlockCache : IDisposable
+internal sealed unsafe class BlockCache : IDisposable
 {
     private const long SmallestShard = 4L << 20;
     private const int MostShards = 64;

@@ -10,7 +10,7 @@ namespace KvStore.Storage.Tables;
 /// 1. Internal keys ascend strictly. An out-of-order entry throws and is not added.
 /// 2. After <see cref="Finish"/>, or after an exception from the file, no further entry may be added.</para>
 /// </summary>
-public sealed class TableBuilder : IDisposable
+internal sealed class TableBuilder : IDisposable
 {
     private const int DataSeparatorSlack = 64;
 

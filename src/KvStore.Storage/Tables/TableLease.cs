@@ -1,7 +1,7 @@
 namespace KvStore.Storage.Tables;
 
 /// <summary>Keeps a table open. Disposed exactly once, after the last use of <see cref="Reader"/> and of its iterators.</summary>
-public readonly struct TableLease : IDisposable
+internal readonly struct TableLease : IDisposable
 {
     private readonly OpenTable _table;
 

@@ -10,7 +10,7 @@ namespace KvStore.Storage.Tables;
 /// One open SSTable. Its index root stays in memory, as does its filter unless that is paged. Other blocks are read through the
 /// block cache. Immutable and thread-safe. Owned by the <see cref="TableCache"/>, which disposes it when it has no readers.
 /// </summary>
-public sealed unsafe class TableReader : IDisposable
+internal sealed unsafe class TableReader : IDisposable
 {
     private readonly TableFile _file;
     private readonly RootIndex _index;

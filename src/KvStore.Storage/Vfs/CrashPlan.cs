@@ -5,7 +5,7 @@ namespace KvStore.Storage.Vfs;
 /// unit) written since its file's last sync survives with the given probability. So does each name created or removed since its
 /// directory's last sync. The same seed gives the same result.
 /// </summary>
-public sealed class CrashPlan(double survivingShare, int pieceBytes, int seed)
+internal sealed class CrashPlan(double survivingShare, int pieceBytes, int seed)
 {
     private readonly Random _random = new(seed);
 

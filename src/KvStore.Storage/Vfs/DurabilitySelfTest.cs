@@ -4,7 +4,7 @@ namespace KvStore.Storage.Vfs;
 /// Verifies, once per process and before the first store opens, that a failed sync is reported and that a directory can be
 /// synced. A runtime or C library without these properties would silently lose acknowledged writes.
 /// </summary>
-public static class DurabilitySelfTest
+internal static class DurabilitySelfTest
 {
     /// <exception cref="StorageException">Sync errors are hidden here, or directories cannot be synced.</exception>
     public static void Run(string directory)

@@ -4,7 +4,7 @@ namespace KvStore.Storage.Vfs;
 /// A file system wrapper that injects faults. It consults a plan before every call, and notifies an observer after every
 /// successful call. Thread-safe if the inner file system, the plan and the observer are.
 /// </summary>
-public sealed class FaultyFileSystem(IFileSystem inner) : IFileSystem
+internal sealed class FaultyFileSystem(IFileSystem inner) : IFileSystem
 {
     private const int IOError = 5;
     private const int NoSpace = 28;

@@ -1,7 +1,7 @@
 namespace KvStore.Storage.Vfs;
 
 /// <summary>The operations of a file system.</summary>
-public enum FileOperation
+internal enum FileOperation
 {
     Create,
     OpenWrite,
@@ -24,7 +24,7 @@ public enum FileOperation
 }
 
 /// <summary>One call, numbered from 1 in the order in which they were made.</summary>
-public readonly record struct FileCall(long Number, FileOperation Operation, string Path)
+internal readonly record struct FileCall(long Number, FileOperation Operation, string Path)
 {
     /// <summary>Whether the call changes anything on disk or makes it durable.</summary>
     public bool Changes =>
@@ -33,7 +33,7 @@ public readonly record struct FileCall(long Number, FileOperation Operation, str
 }
 
 /// <summary>A fault to inject into a call.</summary>
-public enum Fault
+internal enum Fault
 {
     None,
 

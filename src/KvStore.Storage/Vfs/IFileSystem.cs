@@ -7,7 +7,7 @@ namespace KvStore.Storage.Vfs;
 /// <para>A file's bytes are durable after its <see cref="IWritableFile.Sync"/>. A created, renamed, linked or deleted name is
 /// durable after <see cref="SyncDirectory"/> on its directory. Nothing else is durable.</para>
 /// </summary>
-public interface IFileSystem
+internal interface IFileSystem
 {
     /// <summary>Creates a file that must not exist yet and opens it for writing.</summary>
     IWritableFile Create(string path);

@@ -1,7 +1,7 @@
 namespace KvStore.Storage.Vfs;
 
 /// <summary>A file open for reading at any offset, by any number of threads.</summary>
-public interface IRandomAccessFile : IDisposable
+internal interface IRandomAccessFile : IDisposable
 {
     string Path { get; }
 

@@ -4,7 +4,7 @@ namespace KvStore.Storage.Vfs;
 /// A file open for writing, used by one thread at a time. It is unbuffered: data passed to <see cref="Append"/> survives a
 /// process crash, and after <see cref="Sync"/> also a machine crash. Disposing closes the file without syncing it.
 /// </summary>
-public interface IWritableFile : IDisposable
+internal interface IWritableFile : IDisposable
 {
     string Path { get; }
 

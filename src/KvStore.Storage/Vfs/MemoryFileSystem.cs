@@ -4,7 +4,7 @@ namespace KvStore.Storage.Vfs;
 /// An in-memory file system that models crashes, for tests and simulation. It is as strict as POSIX allows: a file's bytes are
 /// durable only after its sync, and a name only after its directory's sync. Thread-safe.
 /// </summary>
-public sealed class MemoryFileSystem : IFileSystem
+internal sealed class MemoryFileSystem : IFileSystem
 {
     private const int NoEntry = 2;
     private const int Exists17 = 17;

@@ -4,7 +4,7 @@ namespace KvStore.Storage.Vfs;
 /// The operating system's file system. Files are readable only by their owner, except on Windows, where they inherit the
 /// permissions of their directory. Stateless, so one instance serves every store.
 /// </summary>
-public sealed class RealFileSystem : IFileSystem
+internal sealed class RealFileSystem : IFileSystem
 {
     private const UnixFileMode OwnerOnly = UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.UserExecute;
 

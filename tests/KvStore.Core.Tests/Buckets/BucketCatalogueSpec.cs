@@ -176,7 +176,7 @@ public sealed class BucketCatalogueSpec
             step => Assert.NotNull(step.Buckets.Find(Users)));
     }
 
-    public static TheoryData<string, BucketProblem, string> Refused() => new()
+    public static TheoryData Refused() => new TheoryData<string, BucketProblem, string>
     {
         { "create users siblings 3", BucketProblem.Exists, "Bucket 'users' exists already. Nothing was changed. Change it" },
         { "create kv.ring siblings 3", BucketProblem.Reserved, "begins with 'kv.'" },
@@ -197,7 +197,7 @@ public sealed class BucketCatalogueSpec
 
     [Theory]
     [MemberData(nameof(Refused))]
-    public void An_invalid_change_is_refused_with_a_message_and_changes_nothing(
+    internal void An_invalid_change_is_refused_with_a_message_and_changes_nothing(
         string change, BucketProblem problem, string words)
     {
         Change(new BucketChange.Create(Users, BucketPolicy.Siblings, Majorities));

@@ -55,7 +55,7 @@ public sealed class MaintainedCountSpec
     [Theory]
     [InlineData(ConflictPolicy.Siblings)]
     [InlineData(ConflictPolicy.LastWriterWins)]
-    public void A_key_counts_exactly_as_long_as_it_is_visible_to_reads(ConflictPolicy policy)
+    internal void A_key_counts_exactly_as_long_as_it_is_visible_to_reads(ConflictPolicy policy)
     {
         var random = new Random(1);
         for (var run = 0; run < 2000; run++)

@@ -9,7 +9,7 @@ namespace KvStore.Listeners.Tests.Keys;
 public sealed class RequestQuorumSpec
 {
     private static readonly BucketDefinition Strong = new(
-        BucketName.Create("locks"), RingEpoch.None, BucketPolicy.Strong, Quorum.OfMajorities(3, sloppy: false), DefaultTtl: null);
+        BucketName.Create("locks"), RingEpoch.None, BucketPolicy.Strong, Quorum.OfMajorities(3, sloppy: false), defaultTtl: null);
 
     [Theory]
     [InlineData("W")]

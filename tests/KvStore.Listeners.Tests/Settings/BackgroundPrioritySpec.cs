@@ -16,7 +16,7 @@ public sealed class BackgroundPrioritySpec
     [InlineData(JobLane.Commit, 0)]
     [InlineData(JobLane.Flush, 0)]
     [InlineData(JobLane.Compaction, BackgroundPriority.OfCompaction)]
-    public void Only_the_engines_compactions_are_lowered_and_only_once(JobLane lane, int steps)
+    internal void Only_the_engines_compactions_are_lowered_and_only_once(JobLane lane, int steps)
     {
         using var scheduler = new YieldingScheduler(compactionThreads: 1);
 

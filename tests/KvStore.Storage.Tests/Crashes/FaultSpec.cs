@@ -18,12 +18,12 @@ public class FaultSpec
         [Step.Rotate, Step.Rotate, Step.RangeDelete, Step.Rotate, Step.Compact, Step.Put],
     ];
 
-    public static EveryPair<Fault, int> Cases =>
-        new([Fault.IOError, Fault.NoSpace, Fault.ShortWrite, Fault.BitFlip], [0, 1, 2]);
+    public static TheoryData Cases =>
+        new EveryPair<Fault, int>([Fault.IOError, Fault.NoSpace, Fault.ShortWrite, Fault.BitFlip], [0, 1, 2]);
 
     [Theory]
     [MemberData(nameof(Cases))]
-    public void A_failed_file_system_call_never_causes_a_wrong_result(Fault fault, int workload)
+    internal void A_failed_file_system_call_never_causes_a_wrong_result(Fault fault, int workload)
     {
         int fired = 0;
         for (long k = 1; FailCall(k, fault, Workloads[workload]); k++)

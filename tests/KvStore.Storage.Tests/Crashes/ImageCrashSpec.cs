@@ -72,7 +72,7 @@ public sealed class ImageCrashSpec : IDisposable
     [Theory]
     [InlineData(Fault.IOError)]
     [InlineData(Fault.NoSpace)]
-    public void A_failed_call_leaves_the_old_contents_or_the_new(Fault fault)
+    internal void A_failed_call_leaves_the_old_contents_or_the_new(Fault fault)
     {
         using ImageStore unharmed = Target(hasData: true);
         List<KeyValuePair<byte[], byte[]>> before = unharmed.Entries();

@@ -19,7 +19,7 @@ public enum Step
 }
 
 /// <summary>A small store on observed files, and the workload steps that run on it.</summary>
-public sealed class SmallWorkload : IDisposable
+internal sealed class SmallWorkload : IDisposable
 {
     public const string Home = "/store";
     private readonly Durability _durability;

@@ -3,7 +3,7 @@ using KvStore.Storage.Format;
 namespace KvStore.Storage.Tests.Model;
 
 /// <summary>Compares a store with what it should hold.</summary>
-public static class StoreChecks
+internal static class StoreChecks
 {
     public static void HoldsExactly(
         LsmStore store, IReadOnlyList<KeyValuePair<byte[], byte[]>> expected, IterateOptions? options = null)

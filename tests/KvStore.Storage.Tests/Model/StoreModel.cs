@@ -5,7 +5,7 @@ namespace KvStore.Storage.Tests.Model;
 /// <summary>
 /// The expected content of a store: a sorted dictionary, and an undo record for every write that a crash may still lose.
 /// </summary>
-public sealed class StoreModel
+internal sealed class StoreModel
 {
     /// <summary>All patches keep the same number of bytes, so those of the latest put are also those of the value.</summary>
     public const int KeptBytes = 8;

@@ -9,7 +9,7 @@ namespace KvStore.Core.Buckets;
 /// <para>Invariants: (1) the record of that last drop is never evicted; (2) a database loses keys only by being emptied or
 /// dropped.</para>
 /// </summary>
-public sealed partial class BucketCatalogue
+internal sealed partial class BucketCatalogue
 {
     /// <summary>
     /// The databases that <see cref="Find"/> returns although they are not in <see cref="Definitions"/>, ordered by number.

@@ -12,7 +12,7 @@ namespace KvStore.Core.Buckets;
 /// policy never change while it has keys; (3) a recreated bucket has a later <see cref="BucketDefinition.CreatedAt"/> than the
 /// dropped one, so the epoch of a write identifies the bucket that it belongs to.</para>
 /// </summary>
-public sealed partial class BucketCatalogue
+internal sealed partial class BucketCatalogue
 {
     /// <summary>The maximum number of buckets, including the default bucket.</summary>
     public const int MaxBuckets = 256;

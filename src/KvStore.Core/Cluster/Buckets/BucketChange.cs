@@ -6,7 +6,7 @@ namespace KvStore.Core.Buckets;
 /// <summary>
 /// A change to one bucket, requested by an operator or a client. It takes effect with the ring of the next epoch.
 /// </summary>
-public abstract record BucketChange(BucketName Name)
+internal abstract record BucketChange(BucketName Name)
 {
     /// <summary>Creates a bucket.</summary>
     public sealed record Create(BucketName Name, BucketPolicy Policy, Quorum Quorum, TimeSpan? DefaultTtl = null)

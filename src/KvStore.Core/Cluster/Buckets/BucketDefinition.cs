@@ -7,20 +7,40 @@ using KvStore.Core.Placement;
 namespace KvStore.Core.Buckets;
 
 /// <summary>The agreed settings of one bucket. Part of the ring; immutable.</summary>
-/// <param name="Name">The bucket's name.</param>
-/// <param name="CreatedAt">The epoch in which the bucket was created; none for a bucket that existed from the start. A recreated
-/// bucket is a different bucket: data written before this epoch does not belong to it.</param>
-/// <param name="Policy">The handling of concurrent writes.</param>
-/// <param name="Quorum">The number of copies, which is fixed, and the quorum for requests that specify none.</param>
-/// <param name="DefaultTtl">The time to live of a value written without an expiry; null for unlimited.</param>
-public sealed record BucketDefinition(
-    BucketName Name, RingEpoch CreatedAt, BucketPolicy Policy, Quorum Quorum, TimeSpan? DefaultTtl)
+public sealed record BucketDefinition
 {
     /// <summary>The shortest default time to live.</summary>
-    public static readonly TimeSpan MinTtl = TimeSpan.FromSeconds(1);
+    internal static readonly TimeSpan MinTtl = TimeSpan.FromSeconds(1);
 
     /// <summary>The longest default time to live.</summary>
-    public static readonly TimeSpan MaxTtl = TimeSpan.FromDays(3653);
+    internal static readonly TimeSpan MaxTtl = TimeSpan.FromDays(3653);
+
+    internal BucketDefinition(BucketName name, RingEpoch createdAt, BucketPolicy policy, Quorum quorum, TimeSpan? defaultTtl)
+    {
+        Name = name;
+        CreatedAt = createdAt;
+        Policy = policy;
+        Quorum = quorum;
+        DefaultTtl = defaultTtl;
+    }
+
+    /// <summary>The bucket's name.</summary>
+    public BucketName Name { get; init; }
+
+    /// <summary>
+    /// The epoch in which the bucket was created; none for a bucket that existed from the start. A recreated bucket is a
+    /// different bucket: data written before this epoch does not belong to it.
+    /// </summary>
+    internal RingEpoch CreatedAt { get; init; }
+
+    /// <summary>The handling of concurrent writes.</summary>
+    public BucketPolicy Policy { get; init; }
+
+    /// <summary>The number of copies, which is fixed, and the quorum for requests that specify none.</summary>
+    public Quorum Quorum { get; init; }
+
+    /// <summary>The time to live of a value written without an expiry; null for unlimited.</summary>
+    public TimeSpan? DefaultTtl { get; init; }
 
     /// <summary>The key placement. It changes only when the bucket is emptied.</summary>
     public KeyPlacement Placement { get; init; }
@@ -49,29 +69,29 @@ public sealed record BucketDefinition(
     internal bool HasSizeSettings => MaxBytes != 0 || WhenFull != WhenFull.Refuse;
 
     /// <summary>Whether its keys are in the partition logs, and have one value each instead of siblings.</summary>
-    public bool IsStrong => Policy == BucketPolicy.Strong;
+    internal bool IsStrong => Policy == BucketPolicy.Strong;
 
     /// <summary>The rule for returning and superseding siblings; meaningless for a strong bucket.</summary>
-    public ConflictPolicy Conflicts =>
+    internal ConflictPolicy Conflicts =>
         Policy == BucketPolicy.LastWriterWins ? ConflictPolicy.LastWriterWins : ConflictPolicy.Siblings;
 
     /// <summary>
     /// Returns the default bucket: the siblings policy with majority quorums, and three copies unless the cluster keeps fewer.
     /// </summary>
     /// <param name="replicas">The largest N that a bucket of the cluster may have.</param>
-    public static BucketDefinition Default(int replicas) => new(
+    internal static BucketDefinition Default(int replicas) => new(
         BucketName.Default, RingEpoch.None, BucketPolicy.Siblings, Quorum.OfMajorities(Math.Min(3, replicas)), null);
 
     /// <summary>Whether two keys are in the same partition for any partition count.</summary>
-    public bool KeepsTogether(Key a, Key b) => Placement.Colocates(a, b);
+    internal bool KeepsTogether(Key a, Key b) => Placement.Colocates(a, b);
 
     /// <summary>Returns the ring position of a key in this bucket.</summary>
-    public Token TokenOf(Key key) => Token.Of(new BucketKey(Name, key), Placement);
+    internal Token TokenOf(Key key) => Token.Of(new BucketKey(Name, key), Placement);
 
     /// <summary>Returns the expiry of a value written now: the requested one, or else the default; 0 for never.</summary>
     /// <param name="asked">The requested expiry, in milliseconds since 1970 (UTC); 0 for none.</param>
     /// <param name="wallMilliseconds">Now, in milliseconds since 1970 (UTC).</param>
-    public long ExpiryOf(long asked, long wallMilliseconds) =>
+    internal long ExpiryOf(long asked, long wallMilliseconds) =>
         asked != 0 || DefaultTtl is not { } ttl ? asked : wallMilliseconds + (long)ttl.TotalMilliseconds;
 
     /// <summary>Validates a request against this bucket and determines its quorum.</summary>
@@ -79,8 +99,7 @@ public sealed record BucketDefinition(
     /// <param name="asked">The requested quorum; null for the bucket's default.</param>
     /// <param name="quorum">The quorum to use.</param>
     /// <param name="error">The error message if the request is invalid.</param>
-    [SuppressMessage("Design", "CA1021", Justification = "The pattern of Quorum.TryReplaceBy.")]
-    public bool Admits(bool isStrong, Quorum? asked, out Quorum quorum, [NotNullWhen(false)] out string? error)
+    internal bool Admits(bool isStrong, Quorum? asked, out Quorum quorum, [NotNullWhen(false)] out string? error)
     {
         if (!Quorum.TryReplaceBy(asked, out quorum, out error))
             return false;

@@ -1,7 +1,7 @@
 namespace KvStore.Core.Buckets;
 
 /// <summary>The reason why a bucket change is refused.</summary>
-public enum BucketProblem
+internal enum BucketProblem
 {
     /// <summary>A bucket of that name already exists.</summary>
     Exists = 1,

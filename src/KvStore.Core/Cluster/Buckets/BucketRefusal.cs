@@ -3,4 +3,4 @@ namespace KvStore.Core.Buckets;
 /// <summary>The refusal of a bucket change. Nothing was changed.</summary>
 /// <param name="Problem">The machine-readable reason.</param>
 /// <param name="Words">A message that states the problem and what to do instead.</param>
-public sealed record BucketRefusal(BucketProblem Problem, string Words);
+internal sealed record BucketRefusal(BucketProblem Problem, string Words);

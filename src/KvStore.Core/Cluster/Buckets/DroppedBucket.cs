@@ -6,4 +6,4 @@ namespace KvStore.Core.Buckets;
 /// <param name="Name">The bucket's name.</param>
 /// <param name="CreatedAt">The epoch of its creation, which distinguishes it from later buckets of the same name.</param>
 /// <param name="DroppedAt">The first epoch without the bucket or its keys.</param>
-public readonly record struct DroppedBucket(BucketName Name, RingEpoch CreatedAt, RingEpoch DroppedAt);
+internal readonly record struct DroppedBucket(BucketName Name, RingEpoch CreatedAt, RingEpoch DroppedAt);

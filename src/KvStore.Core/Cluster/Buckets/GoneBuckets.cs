@@ -7,7 +7,7 @@ namespace KvStore.Core.Buckets;
 /// <param name="Names">The sorted names of the buckets to delete, or to keep if <c>AllButThese</c> is set.</param>
 /// <param name="AllButThese">Whether to delete all buckets except <paramref name="Names"/>. Used when drop records are
 /// incomplete, or when this list is shorter.</param>
-public sealed record GoneBuckets(ImmutableArray<BucketName> Names, bool AllButThese)
+internal sealed record GoneBuckets(ImmutableArray<BucketName> Names, bool AllButThese)
 {
     internal bool Includes(BucketName bucket) => Names.Contains(bucket) != AllButThese;
 }

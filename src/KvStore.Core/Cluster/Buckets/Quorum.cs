@@ -12,7 +12,7 @@ namespace KvStore.Core.Coordination;
 public sealed record Quorum
 {
     /// <summary>The maximum number of replicas of a key.</summary>
-    public const int MaxN = Ring.MaxReplicas;
+    internal const int MaxN = Ring.MaxReplicas;
 
     /// <summary>
     /// A sloppy quorum with N = 3, R = 2 and W = 2. The durability of a write depends on each node's sync mode.
@@ -45,7 +45,7 @@ public sealed record Quorum
     public bool Sloppy { get; private init; } = true;
 
     /// <summary>Whether every strict read overlaps every strict write in at least one replica.</summary>
-    public bool Overlaps => R + W > N;
+    internal bool Overlaps => R + W > N;
 
     internal int Majority => N / 2 + 1;
 
@@ -82,7 +82,7 @@ public sealed record Quorum
     /// larger one, provided that each new primary is filled before it serves reads.</para>
     /// </summary>
     /// <param name="owners">The size of a set of primaries. While a partition moves, the old and new sets may differ.</param>
-    public Quorum Among(int owners) => owners >= N
+    internal Quorum Among(int owners) => owners >= N
         ? this
         : new()
         {
@@ -116,8 +116,7 @@ public sealed record Quorum
     /// Selects a request's quorum: the requested one if given, otherwise this one. A request may not raise N, because nothing
     /// would repair the additional copies.
     /// </summary>
-    [SuppressMessage("Design", "CA1021", Justification = "The pattern of TryCreate.")]
-    public bool TryReplaceBy(Quorum? asked, out Quorum quorum, [NotNullWhen(false)] out string? error)
+    internal bool TryReplaceBy(Quorum? asked, out Quorum quorum, [NotNullWhen(false)] out string? error)
     {
         error = asked is { } other && other.N > N
             ? $"N is {other.N}, but only {N} replicas keep the key. Nothing was done."

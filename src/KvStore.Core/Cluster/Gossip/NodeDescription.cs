@@ -8,7 +8,7 @@ namespace KvStore.Core.Gossip;
 /// <summary>
 /// The part of a node's heartbeat that rarely changes. A node that reports no description has the defaults.
 /// </summary>
-public sealed record NodeDescription
+internal sealed record NodeDescription
 {
     /// <summary>The maximum length of an address, in characters.</summary>
     public const int MaxAddressLength = RingMember.MaxTextLength;

@@ -9,7 +9,7 @@ namespace KvStore.Core.Gossip;
 /// </summary>
 /// <param name="Version">Incremented with each change.</param>
 /// <param name="Unreachable">The suspected nodes. All others are assumed to be reachable.</param>
-public sealed record Reachability(ulong Version, ImmutableHashSet<NodeId> Unreachable)
+internal sealed record Reachability(ulong Version, ImmutableHashSet<NodeId> Unreachable)
 {
     /// <summary>The state in which no node is suspected.</summary>
     public static readonly Reachability All = new(0, []);

@@ -1,7 +1,7 @@
 namespace KvStore.Core.Links;
 
 /// <summary>Batching and flow-control settings for the link to one peer.</summary>
-public sealed record LinkOptions
+internal sealed record LinkOptions
 {
     /// <summary>The maximum time that a message is buffered while batches are in flight.</summary>
     public TimeSpan MaxGather { get; init; } = TimeSpan.FromMilliseconds(100);

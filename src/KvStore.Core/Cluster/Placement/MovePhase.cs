@@ -4,7 +4,7 @@ namespace KvStore.Core.Placement;
 /// The state of one partition during a ring change. Each step takes its own epoch, and is proposed only after all live old and
 /// new primaries have fenced and drained the previous one.
 /// </summary>
-public enum MovePhase
+internal enum MovePhase
 {
     /// <summary>The change does not touch this partition's replicas.</summary>
     None = 0,

@@ -11,7 +11,7 @@ namespace KvStore.Core.Placement;
 /// the number of racks allows; (3) a fallback is neither an old nor a new primary; (4) the list for a smaller N is a prefix of
 /// the list for a larger N; (5) the order of the sites affects only the candidates.</para>
 /// </summary>
-public sealed class PreferenceList
+internal sealed class PreferenceList
 {
     private readonly Dictionary<NodeId, string>? _sites;
 

@@ -19,16 +19,16 @@ namespace KvStore.Core.Placement;
 public sealed class Ring
 {
     /// <summary>The minimum number of partitions.</summary>
-    public const int MinPartitions = 64;
+    internal const int MinPartitions = 64;
 
     /// <summary>The default number of partitions of a new cluster.</summary>
-    public const int DefaultPartitions = 256;
+    internal const int DefaultPartitions = 256;
 
     /// <summary>The maximum number of copies of a bucket.</summary>
-    public const int MaxReplicas = 16;
+    internal const int MaxReplicas = 16;
 
     /// <summary>The maximum number of nodes.</summary>
-    public const int MaxMembers = 1024;
+    internal const int MaxMembers = 1024;
 
     private readonly Dictionary<NodeId, string> _racks;
     private readonly Dictionary<NodeId, RingMember> _byId;
@@ -45,7 +45,7 @@ public sealed class Ring
     private ImmutableArray<NodeId>[]? _orders;
 
     /// <exception cref="ArgumentException">The arguments do not form a valid ring.</exception>
-    public Ring(
+    internal Ring(
         ClusterId cluster,
         RingEpoch epoch,
         int replicas,
@@ -73,37 +73,37 @@ public sealed class Ring
     }
 
     /// <summary>The cluster that the ring belongs to.</summary>
-    public ClusterId Cluster { get; }
+    internal ClusterId Cluster { get; }
 
-    public RingEpoch Epoch { get; }
+    internal RingEpoch Epoch { get; }
 
     /// <summary>The largest N that a bucket of this cluster may have. Moves are planned for this number of copies.</summary>
-    public int Replicas { get; }
+    internal int Replicas { get; }
 
     /// <summary>All nodes of the ring, sorted by id.</summary>
     public ImmutableArray<RingMember> Members { get; }
 
     /// <summary>The owner of each partition.</summary>
-    public ImmutableArray<NodeId> Owners { get; }
+    internal ImmutableArray<NodeId> Owners { get; }
 
     /// <summary>The owners after the current change; the same array as <see cref="Owners"/> if there is no change.</summary>
-    public ImmutableArray<NodeId> NextOwners { get; }
+    internal ImmutableArray<NodeId> NextOwners { get; }
 
     /// <summary>The move phase of each partition.</summary>
-    public ImmutableArray<MovePhase> Phases { get; }
+    internal ImmutableArray<MovePhase> Phases { get; }
 
     /// <summary>The most recently removed nodes (at most 256), so that their messages can be recognized.</summary>
-    public ImmutableArray<NodeId> Removed { get; }
+    internal ImmutableArray<NodeId> Removed { get; }
 
     /// <summary>The agreed bucket definitions.</summary>
-    public BucketCatalogue Buckets { get; }
+    internal BucketCatalogue Buckets { get; }
 
     /// <summary>
     /// The <see cref="ClusterVersion"/> that all members support, which determines what they may store, send and offer. It never
     /// decreases.
     /// </summary>
     /// <exception cref="ArgumentException">The value is not a valid cluster version.</exception>
-    public int Level
+    internal int Level
     {
         get => _clusterVersion;
         init => _clusterVersion = RingShape.CheckClusterVersion(value);
@@ -156,36 +156,36 @@ public sealed class Ring
     internal int CopiesOf(BucketDefinition bucket) => bucket.IsStrong ? Replicas : bucket.Quorum.N;
 
     /// <summary>The number of partitions, Q.</summary>
-    public int PartitionCount => Owners.Length;
+    internal int PartitionCount => Owners.Length;
 
     /// <summary>Whether a ring change is in progress.</summary>
-    public bool IsChanging => NextOwners != Owners || Members.Any(member => member.Status != RingMemberStatus.Valid);
+    internal bool IsChanging => NextOwners != Owners || Members.Any(member => member.Status != RingMemberStatus.Valid);
 
     /// <summary>The number of votes needed to decide the next epoch.</summary>
-    public int Majority => this.Voters().Count() / 2 + 1;
+    internal int Majority => this.Voters().Count() / 2 + 1;
 
     /// <summary>Returns an object's partition, according to its bucket's placement.</summary>
-    public PartitionId PartitionOf(BucketKey name) => PartitionOf(Buckets.Find(name.Bucket)?.Placement switch
+    internal PartitionId PartitionOf(BucketKey name) => PartitionOf(Buckets.Find(name.Bucket)?.Placement switch
     {
         // A slot lies within one partition, so the rest of the token is not needed.
         KeyPlacement.Tag => HashSlot.StartOf(HashSlot.Of(name.Key.Span)),
         var placement => Token.Of(name, placement ?? KeyPlacement.Key),
     });
 
-    public PartitionId PartitionOf(Token token) => token.PartitionOf(PartitionCount);
+    internal PartitionId PartitionOf(Token token) => token.PartitionOf(PartitionCount);
 
     /// <summary>Every partition, in order.</summary>
-    public IEnumerable<PartitionId> Partitions => Enumerable.Range(0, PartitionCount).Select(index => new PartitionId(index));
+    internal IEnumerable<PartitionId> Partitions => Enumerable.Range(0, PartitionCount).Select(index => new PartitionId(index));
 
-    public MovePhase PhaseOf(PartitionId partition) => Phases[partition.Value];
+    internal MovePhase PhaseOf(PartitionId partition) => Phases[partition.Value];
 
-    public bool Contains(NodeId node) => _byId.ContainsKey(node);
+    internal bool Contains(NodeId node) => _byId.ContainsKey(node);
 
     /// <summary>The member with this id, or null.</summary>
-    public RingMember? Member(NodeId node) => _byId.TryGetValue(node, out var member) ? member : null;
+    internal RingMember? Member(NodeId node) => _byId.TryGetValue(node, out var member) ? member : null;
 
     /// <summary>Returns a partition's preference list for <paramref name="n"/> copies. The result is cached.</summary>
-    public PreferenceList PreferenceList(PartitionId partition, int n)
+    internal PreferenceList PreferenceList(PartitionId partition, int n)
     {
         ArgumentOutOfRangeException.ThrowIfLessThan(n, 1);
         ArgumentOutOfRangeException.ThrowIfGreaterThan(n, MaxReplicas);
@@ -196,23 +196,23 @@ public sealed class Ring
     }
 
     /// <summary>The preference list of the object's partition.</summary>
-    public PreferenceList PreferenceList(BucketKey name, int n) => PreferenceList(PartitionOf(name), n);
+    internal PreferenceList PreferenceList(BucketKey name, int n) => PreferenceList(PartitionOf(name), n);
 
     /// <summary>
     /// Returns a bucket's effective quorum in this ring, including N, the number of copies that every key has. While a change
     /// adds or removes owners, the smaller number of owners applies, so some partitions may have more copies.
     /// </summary>
-    public Quorum InForce(Quorum quorum) => quorum.Among(Math.Min(_distinctOwners, _distinctNextOwners));
+    internal Quorum InForce(Quorum quorum) => quorum.Among(Math.Min(_distinctOwners, _distinctNextOwners));
 
     /// <summary>Returns a partition's primaries after the current change.</summary>
-    public IEnumerable<NodeId> NextPrimaries(PartitionId partition) => NewOrder(partition).Take(Replicas);
+    internal IEnumerable<NodeId> NextPrimaries(PartitionId partition) => NewOrder(partition).Take(Replicas);
 
     /// <summary>The partitions of which the node is a primary, old or new, with <paramref name="n"/> copies.</summary>
-    public IEnumerable<PartitionId> PartitionsOf(NodeId node, int n) =>
+    internal IEnumerable<PartitionId> PartitionsOf(NodeId node, int n) =>
         Partitions.Where(partition => PreferenceList(partition, n).IsPrimary(node));
 
     /// <summary>Whether both rings have exactly the same content.</summary>
-    public bool IsSameAs(Ring other) =>
+    internal bool IsSameAs(Ring other) =>
         ReferenceEquals(this, other)
         || (Cluster == other.Cluster && Epoch == other.Epoch && Replicas == other.Replicas && Level == other.Level
             && StrongEpochs == other.StrongEpochs && Accounts.IsSameAs(other.Accounts) && Membership == other.Membership

@@ -13,18 +13,18 @@ namespace KvStore.Core.Placement;
 public sealed record RingMember(NodeId Id, string Address, string Rack, int Weight, RingMemberStatus Status)
 {
     /// <summary>The default weight.</summary>
-    public const int DefaultWeight = 100;
+    internal const int DefaultWeight = 100;
 
     /// <summary>The largest weight.</summary>
-    public const int MaxWeight = 1000;
+    internal const int MaxWeight = 1000;
 
     /// <summary>The maximum length of an address or rack, in characters.</summary>
-    public const int MaxTextLength = 255;
+    internal const int MaxTextLength = 255;
 
     /// <summary>Whether the node remains a member after the current change.</summary>
-    public bool Stays => Status is RingMemberStatus.Joining or RingMemberStatus.Valid;
+    internal bool Stays => Status is RingMemberStatus.Joining or RingMemberStatus.Valid;
 
     /// <summary>Returns a valid member with the default weight.</summary>
-    public static RingMember Of(NodeId id, string address, string rack = "") =>
+    internal static RingMember Of(NodeId id, string address, string rack = "") =>
         new(id, address, rack, DefaultWeight, RingMemberStatus.Valid);
 }

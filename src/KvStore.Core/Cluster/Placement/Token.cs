@@ -11,7 +11,7 @@ namespace KvStore.Core.Placement;
 /// input is unambiguous. The highest bits select one of the Q equal partitions. For placements that colocate keys, the 14 bits of
 /// the <see cref="HashSlot"/> precede the hash. Q has at most 12 bits, so a slot is always within one partition.
 /// </summary>
-public readonly record struct Token(ulong Value) : IComparable<Token>
+internal readonly record struct Token(ulong Value) : IComparable<Token>
 {
     /// <summary>Returns an object's token under the given placement.</summary>
     public static Token Of(BucketKey name, KeyPlacement placement) => placement switch

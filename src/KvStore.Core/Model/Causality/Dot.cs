@@ -9,7 +9,7 @@ namespace KvStore.Core.Causality;
 /// </summary>
 /// <param name="Incarnation">The incarnation that minted it.</param>
 /// <param name="Counter">1 for an incarnation's first write; 0 is no event.</param>
-public readonly record struct Dot(Incarnation Incarnation, ulong Counter) : IComparable<Dot>
+internal readonly record struct Dot(Incarnation Incarnation, ulong Counter) : IComparable<Dot>
 {
     // Written out for the same reason as in NodeId.
     public bool Equals(Dot other) => Incarnation == other.Incarnation && Counter == other.Counter;

@@ -7,7 +7,7 @@ namespace KvStore.Core.Causality;
 /// Later in causality is later in this order, whatever the wall clocks did.
 /// </summary>
 /// <param name="Value">Milliseconds in the upper 48 bits, the count in the lower 16.</param>
-public readonly record struct HybridTimestamp(ulong Value) : IComparable<HybridTimestamp>
+internal readonly record struct HybridTimestamp(ulong Value) : IComparable<HybridTimestamp>
 {
     /// <summary>Earlier than every event. Used by versions that have no timestamp.</summary>
     public static readonly HybridTimestamp None;

@@ -6,7 +6,7 @@ namespace KvStore.Core.Causality;
 /// </summary>
 /// <param name="Watermarks">For each incarnation, the counter up to which a completed exchange delivered every event.</param>
 /// <param name="Own">The last dot that the replica minted; default if its current incarnation has minted none.</param>
-public readonly record struct SeenEvents(VersionVector Watermarks, Dot Own)
+internal readonly record struct SeenEvents(VersionVector Watermarks, Dot Own)
 {
     /// <summary>The empty set of events.</summary>
     public static readonly SeenEvents None = new(VersionVector.Empty, default);

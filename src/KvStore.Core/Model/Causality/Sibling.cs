@@ -8,7 +8,7 @@ namespace KvStore.Core.Causality;
 /// are the same write, whose expiry may have been changed since. Releases before 0.3.0 store an expired one as a tombstone that
 /// keeps its expiry.
 /// </summary>
-public sealed class Sibling
+internal sealed class Sibling
 {
     /// <summary>As <see cref="TouchedAt"/>, it marks an expiry that loses to every concurrent one.</summary>
     internal static readonly HybridTimestamp ProvisionalExpiry = new(1);

@@ -17,7 +17,7 @@ namespace KvStore.Core.Causality;
 /// versions of each cell.</para>
 /// <para>Based on Preguiça, Baquero, Almeida, Fonte, Gonçalves: "Dotted Version Vectors" (2012), and Riak KV.</para>
 /// </summary>
-public sealed class SiblingSet
+internal sealed class SiblingSet
 {
     /// <summary>The state of an absent key.</summary>
     public static readonly SiblingSet Empty = new(VersionVector.Empty, Array.Empty<Sibling>());

@@ -4,7 +4,7 @@ using KvStore.Core.Objects;
 namespace KvStore.Core.Causality;
 
 /// <summary>A bucket's rule for concurrent versions.</summary>
-public enum ConflictPolicy : byte
+internal enum ConflictPolicy : byte
 {
     /// <summary>All are kept and shown; the writer merges them.</summary>
     Siblings = 0,

@@ -9,7 +9,7 @@ namespace KvStore.Core.Causality;
 /// <para>Invariants: (1) entries are sorted by incarnation, one for each; (2) no counter is 0.</para>
 /// <para>After Mattern, "Virtual Time and Global States of Distributed Systems" (1988), with incarnations for processes.</para>
 /// </summary>
-public sealed class VersionVector : IEquatable<VersionVector>
+internal sealed class VersionVector : IEquatable<VersionVector>
 {
     /// <summary>The vector that covers no event.</summary>
     public static readonly VersionVector Empty = new(Array.Empty<Dot>());

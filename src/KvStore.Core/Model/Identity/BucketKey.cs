@@ -1,7 +1,7 @@
 namespace KvStore.Core.Identity;
 
 /// <summary>A bucket and a key: the full name of an object, which is hashed to place it on the ring.</summary>
-public readonly record struct BucketKey(BucketName Bucket, Key Key) : IComparable<BucketKey>
+internal readonly record struct BucketKey(BucketName Bucket, Key Key) : IComparable<BucketKey>
 {
     // Written out for the same reason as in NodeId.
     public bool Equals(BucketKey other) => Bucket == other.Bucket && Key == other.Key;

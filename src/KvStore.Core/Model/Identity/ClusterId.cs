@@ -6,7 +6,7 @@ namespace KvStore.Core.Identity;
 /// A cluster's identity: 128 random bits generated once by the node that was started with <c>--init</c>. Every ring message
 /// carries it, and nodes of other clusters are refused, so two clusters never merge.
 /// </summary>
-public readonly record struct ClusterId(ulong High, ulong Low)
+internal readonly record struct ClusterId(ulong High, ulong Low)
 {
     /// <summary>The cluster id of a node that has never been admitted.</summary>
     public static readonly ClusterId None;

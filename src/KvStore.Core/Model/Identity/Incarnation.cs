@@ -11,7 +11,7 @@ namespace KvStore.Core.Identity;
 /// <param name="Node">The node that stores the partition.</param>
 /// <param name="Tenure">An increasing number that is unique within the node across all partitions and restarts. The high half is
 /// the node's durable start number, and the low half counts incarnations since that start.</param>
-public readonly record struct Incarnation(NodeId Node, ulong Tenure) : IComparable<Incarnation>
+internal readonly record struct Incarnation(NodeId Node, ulong Tenure) : IComparable<Incarnation>
 {
     /// <summary>
     /// Returns the incarnation with this serial number since the start number <paramref name="start"/> was made durable.

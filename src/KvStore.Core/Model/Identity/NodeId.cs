@@ -10,7 +10,7 @@ namespace KvStore.Core.Identity;
 public readonly record struct NodeId(ulong High, ulong Low) : IComparable<NodeId>
 {
     /// <summary>The size of an id in bytes.</summary>
-    public const int Size = 16;
+    internal const int Size = 16;
 
     /// <summary>The absent id, which no node has.</summary>
     public static readonly NodeId None;
@@ -19,7 +19,7 @@ public readonly record struct NodeId(ulong High, ulong Low) : IComparable<NodeId
     public bool IsNone => High == 0 && Low == 0;
 
     /// <summary>Reads an id from <see cref="Size"/> bytes, big-endian.</summary>
-    public static NodeId Read(ReadOnlySpan<byte> source) =>
+    internal static NodeId Read(ReadOnlySpan<byte> source) =>
         new(BinaryPrimitives.ReadUInt64BigEndian(source), BinaryPrimitives.ReadUInt64BigEndian(source[8..]));
 
     /// <summary>Parses the 32 hexadecimal digits that <see cref="ToString"/> writes; the absent id is refused.</summary>
@@ -35,7 +35,7 @@ public readonly record struct NodeId(ulong High, ulong Low) : IComparable<NodeId
     }
 
     /// <summary>Writes the id as <see cref="Size"/> bytes, big-endian.</summary>
-    public void Write(Span<byte> target)
+    internal void Write(Span<byte> target)
     {
         BinaryPrimitives.WriteUInt64BigEndian(target, High);
         BinaryPrimitives.WriteUInt64BigEndian(target[8..], Low);
@@ -60,7 +60,7 @@ public readonly record struct NodeId(ulong High, ulong Low) : IComparable<NodeId
     public override string ToString() => string.Create(CultureInfo.InvariantCulture, $"{High:x16}{Low:x16}");
 
     /// <summary>The first eight digits, for logs and consoles.</summary>
-    public string Short() => ToString()[..8];
+    internal string Short() => ToString()[..8];
 
     private static bool TryHex(ReadOnlySpan<char> digits, out ulong value) =>
         ulong.TryParse(digits, NumberStyles.AllowHexSpecifier, CultureInfo.InvariantCulture, out value);

@@ -5,7 +5,7 @@ namespace KvStore.Core.Identity;
 /// <summary>
 /// One of the Q equal arcs of the ring, numbered 0 to Q-1. A partition's owner can change, but its range cannot.
 /// </summary>
-public readonly record struct PartitionId : IComparable<PartitionId>
+internal readonly record struct PartitionId : IComparable<PartitionId>
 {
     /// <summary>The maximum value of Q.</summary>
     public const int MaxCount = 4096;

@@ -8,7 +8,7 @@ namespace KvStore.Core.Identity;
 /// </summary>
 /// <param name="Session">64 random bits generated once by the client, or by the listener on its behalf.</param>
 /// <param name="Sequence">The number of the operation within the session, counted from 1.</param>
-public readonly record struct RequestId(ulong Session, ulong Sequence) : IComparable<RequestId>
+internal readonly record struct RequestId(ulong Session, ulong Sequence) : IComparable<RequestId>
 {
     /// <summary>The absent id. Client operations never use it.</summary>
     public static readonly RequestId None;

@@ -8,7 +8,7 @@ namespace KvStore.Core.Identity;
 /// </summary>
 /// <param name="Generation">1 for a cluster that was never recovered; raised only by recovery.</param>
 /// <param name="Number">Increases by one with each agreed ring, also across generations. The first ring is 1.</param>
-public readonly record struct RingEpoch(uint Generation, ulong Number) : IComparable<RingEpoch>
+internal readonly record struct RingEpoch(uint Generation, ulong Number) : IComparable<RingEpoch>
 {
     /// <summary>The epoch of a node that has never been admitted. It precedes all rings.</summary>
     public static readonly RingEpoch None;

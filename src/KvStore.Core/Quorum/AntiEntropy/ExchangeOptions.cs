@@ -3,7 +3,7 @@ using KvStore.Core.Links;
 namespace KvStore.Core.AntiEntropy;
 
 /// <summary>Size limits and timing of exchanges.</summary>
-public sealed record ExchangeOptions
+internal sealed record ExchangeOptions
 {
     /// <summary>The delay before differing leaves are compared again. It lets writes that were in flight arrive.</summary>
     public TimeSpan SecondLookAfter { get; init; } = TimeSpan.FromSeconds(5);

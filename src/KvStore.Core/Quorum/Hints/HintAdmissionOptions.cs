@@ -1,7 +1,7 @@
 namespace KvStore.Core.Hints;
 
 /// <summary>The rate at which a returning node accepts hints, from all senders combined.</summary>
-public sealed record HintAdmissionOptions
+internal sealed record HintAdmissionOptions
 {
     /// <summary>The initial rate, in bytes per second.</summary>
     public long StartRate { get; init; } = 1L << 20;

@@ -1,7 +1,7 @@
 namespace KvStore.Core.Hints;
 
 /// <summary>Limits on the age, number and delivery of hints.</summary>
-public sealed record HintOptions
+internal sealed record HintOptions
 {
     /// <summary>The time that a primary may be unreachable before its hints expire and anti-entropy takes over.</summary>
     public TimeSpan Window { get; init; } = TimeSpan.FromHours(3);

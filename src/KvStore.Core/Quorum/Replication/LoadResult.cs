@@ -4,7 +4,7 @@ namespace KvStore.Core.Replication;
 
 /// <summary>The result of loading a key from storage.</summary>
 /// <param name="Set">The stored state; <see cref="SiblingSet.Empty"/> if absent; null if unreadable.</param>
-public readonly record struct LoadResult(SiblingSet? Set)
+internal readonly record struct LoadResult(SiblingSet? Set)
 {
     /// <summary>The record fails its checksum or cannot be decoded.</summary>
     public static readonly LoadResult Unreadable;

@@ -13,7 +13,7 @@ namespace KvStore.Core.Replication;
 /// <param name="Origins">For earlier incarnations, the counter up to which every write is, or was, stored here.</param>
 /// <param name="Fence">Messages of older epochs are refused.</param>
 /// <param name="IsWhole">Whether the replica is complete: it has received all of the partition's data and lost none.</param>
-public sealed record ReplicaMeta(
+internal sealed record ReplicaMeta(
     ReplicaRole Role, Incarnation? Tenure, ulong LeaseEnd, VersionVector Watermarks, VersionVector Origins, RingEpoch Fence,
     bool IsWhole)
 {

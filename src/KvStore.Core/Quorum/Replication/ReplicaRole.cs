@@ -1,7 +1,7 @@
 namespace KvStore.Core.Replication;
 
 /// <summary>The role of a replica in its partition.</summary>
-public enum ReplicaRole : byte
+internal enum ReplicaRole : byte
 {
     /// <summary>A primary, or a future primary while the partition moves.</summary>
     Primary = 0,

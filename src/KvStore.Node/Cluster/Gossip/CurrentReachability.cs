@@ -8,7 +8,7 @@ namespace KvStore.Node.Gossip;
 /// This node's local view of which nodes are reachable. Only the gossip actor writes it; any thread may read it. The view is
 /// replaced atomically.
 /// </summary>
-public sealed class CurrentReachability
+internal sealed class CurrentReachability
 {
     private volatile Reachability _current = Reachability.All;
     private volatile ImmutableHashSet<NodeId> _absent = [];

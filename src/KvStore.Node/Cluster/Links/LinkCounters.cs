@@ -4,7 +4,7 @@ using KvStore.Core.Links;
 namespace KvStore.Node.Links;
 
 /// <summary>Traffic counters summed over all links of a node, also published in the meter "KvStore.Links". Thread-safe.</summary>
-public sealed class LinkCounters
+internal sealed class LinkCounters
 {
     private static readonly Meter Meter = new("KvStore.Links");
     private static readonly Total AllMessages = new(

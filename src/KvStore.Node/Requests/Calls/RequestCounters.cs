@@ -13,7 +13,7 @@ namespace KvStore.Node.Calls;
 /// <summary>
 /// Counts the requests that a node has coordinated, and reports them by kind to the meter "KvStore.Requests". Thread-safe.
 /// </summary>
-public sealed class RequestCounters
+internal sealed class RequestCounters
 {
     private static readonly Meter Meter = new("KvStore.Requests");
 

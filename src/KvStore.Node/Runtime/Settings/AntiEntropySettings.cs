@@ -10,7 +10,7 @@ namespace KvStore.Node.Settings;
 /// <param name="ReapInterval">The interval at which each partition reaps tombstones.</param>
 /// <param name="KeeperInterval">The interval between the tasks of a partition timer.</param>
 /// <param name="Exchange">The size limits and timings of one exchange.</param>
-public sealed record AntiEntropySettings(
+internal sealed record AntiEntropySettings(
     TimeSpan Interval, TimeSpan RetryAfter, int Limit, TimeSpan Timeout, TimeSpan ReapInterval, TimeSpan KeeperInterval,
     ExchangeOptions Exchange)
 {

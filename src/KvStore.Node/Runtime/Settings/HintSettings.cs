@@ -5,7 +5,7 @@ namespace KvStore.Node.Settings;
 /// <summary>Section <c>kv-store.hints</c>.</summary>
 /// <param name="Keeping">The limits on storing and delivering hints for other nodes.</param>
 /// <param name="Taking">The rate at which this node accepts hints from other nodes.</param>
-public sealed record HintSettings(HintOptions Keeping, HintAdmissionOptions Taking)
+internal sealed record HintSettings(HintOptions Keeping, HintAdmissionOptions Taking)
 {
     private const long LargestStore = 1L << 50;
     private const long LargestRate = 1L << 40;

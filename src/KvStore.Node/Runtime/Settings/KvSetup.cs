@@ -11,7 +11,7 @@ namespace KvStore.Node;
 public sealed class KvSetup : Setup
 {
     /// <summary>Settings that were already read, or null to read them from the system's configuration.</summary>
-    public NodeSettings? Settings { get; init; }
+    internal NodeSettings? Settings { get; init; }
 
     public NodeStartup Startup { get; init; } = new(NodeId.None) { JoinsByItself = false };
 }

@@ -5,7 +5,7 @@ using KvStore.Core.Identity;
 namespace KvStore.Node.Settings;
 
 /// <summary>One line of kv-store.cluster.members: "ID@HOST:PORT" or "ID@HOST:PORT/RACK".</summary>
-public sealed partial record MemberAddress(NodeId Id, string Host, int Port, string Rack)
+internal sealed partial record MemberAddress(NodeId Id, string Host, int Port, string Rack)
 {
     public static bool TryParse(
         string text, [NotNullWhen(true)] out MemberAddress? member, [NotNullWhen(false)] out string? error)

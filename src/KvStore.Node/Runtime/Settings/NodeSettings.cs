@@ -11,7 +11,7 @@ using KvStore.Redis.Commands.Keys;
 namespace KvStore.Node.Settings;
 
 /// <summary>The validated settings of a node: section <c>kv-store</c>, except for the listeners.</summary>
-public sealed record NodeSettings(
+internal sealed record NodeSettings(
     NodeId Id, ClusterSettings Cluster, QuorumSettings Quorum, TimeoutSettings Timeouts, LimitSettings Limits,
     StorageSettings Storage)
 {
@@ -159,7 +159,7 @@ public sealed record NodeSettings(
 }
 
 /// <summary>Section <c>kv-store.cluster</c>.</summary>
-public sealed record ClusterSettings(string Name, int Partitions, IReadOnlyList<MemberAddress> Members, string Secret)
+internal sealed record ClusterSettings(string Name, int Partitions, IReadOnlyList<MemberAddress> Members, string Secret)
 {
     /// <summary>Where a node looks for the others, as HOST:PORT. A name may have many addresses.</summary>
     public IReadOnlyList<string> Seeds { get; init; } = [];
@@ -325,7 +325,7 @@ public sealed record ClusterSettings(string Name, int Partitions, IReadOnlyList<
 }
 
 /// <summary>Section <c>kv-store.quorum</c>.</summary>
-public sealed record QuorumSettings(int N, int R, int W, bool Sloppy)
+internal sealed record QuorumSettings(int N, int R, int W, bool Sloppy)
 {
     internal static QuorumSettings Read(SettingsReader reader)
     {
@@ -343,7 +343,7 @@ public sealed record QuorumSettings(int N, int R, int W, bool Sloppy)
 }
 
 /// <summary>Section <c>kv-store.timeouts</c>.</summary>
-public sealed record TimeoutSettings(TimeSpan Request, TimeSpan Replica, TimeSpan Hedge, TimeSpan GossipInterval)
+internal sealed record TimeoutSettings(TimeSpan Request, TimeSpan Replica, TimeSpan Hedge, TimeSpan GossipInterval)
 {
     /// <summary>The delay after which a node counts as slow.</summary>
     internal TimeSpan SlowNode { get; init; } = TimeSpan.FromMilliseconds(250);
@@ -371,7 +371,7 @@ public sealed record TimeoutSettings(TimeSpan Request, TimeSpan Replica, TimeSpa
 }
 
 /// <summary>Section <c>kv-store.limits</c>.</summary>
-public sealed record LimitSettings(int ValueBytes, int RequestsInFlight)
+internal sealed record LimitSettings(int ValueBytes, int RequestsInFlight)
 {
     /// <summary>
     /// The maximum of <see cref="ValueBytes"/>. Three such values, from three sides of a network partition, fit in one replicated

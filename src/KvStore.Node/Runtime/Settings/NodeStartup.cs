@@ -30,15 +30,15 @@ public sealed record NodeStartup(NodeId FreshId)
     public bool JoinsByItself { get; init; } = true;
 
     /// <summary>The file system that holds the data directory.</summary>
-    public IFileSystem FileSystem { get; init; } = RealFileSystem.Instance;
+    internal IFileSystem FileSystem { get; init; } = RealFileSystem.Instance;
 
     /// <summary>The engine's threads and timers; null for real ones.</summary>
-    public Func<IEngineScheduler>? Scheduler { get; init; }
+    internal Func<IEngineScheduler>? Scheduler { get; init; }
 
     /// <summary>
     /// The initial buckets of a new cluster, or null for only the default bucket. Must be the same on every founder.
     /// </summary>
-    public BucketCatalogue? Buckets { get; init; }
+    internal BucketCatalogue? Buckets { get; init; }
 
     /// <summary>The highest cluster version that the node supports. Tests lower it to emulate the previous release.</summary>
     internal int Highest { get; init; } = ClusterVersion.Highest;

@@ -9,7 +9,7 @@ namespace KvStore.Node.Settings;
 /// </summary>
 /// <param name="IsExposed">Whether the port accepts unauthenticated connections from other machines, as the operator has
 /// allowed.</param>
-public sealed record RemotingSettings(bool IsExposed)
+internal sealed record RemotingSettings(bool IsExposed)
 {
     private const string Tcp = "akka.remote.dot-netty.tcp";
     private const string Escape = "kv-store.cluster.insecure";

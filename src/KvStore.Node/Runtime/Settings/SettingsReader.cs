@@ -10,7 +10,7 @@ namespace KvStore.Node.Settings;
 /// </summary>
 /// <param name="config">The settings.</param>
 /// <param name="where">Returns the location at which a path was set, or null for a default or an unknown location.</param>
-public sealed class SettingsReader(Config config, Func<string, string?>? where = null)
+internal sealed class SettingsReader(Config config, Func<string, string?>? where = null)
 {
     private readonly List<string> _mistakes = [];
     private readonly HashSet<string> _read = [];

@@ -5,7 +5,7 @@ using KvStore.Transport.Processes;
 namespace KvStore.Node.Settings;
 
 /// <summary>Section <c>kv-store.storage</c>. Sizes in bytes.</summary>
-public sealed record StorageSettings(
+internal sealed record StorageSettings(
     string Directory, Durability Sync, TimeSpan SyncInterval, long MemtableBytes, int Memtables, long CacheBytes, int OpenTables,
     int CompactionThreads, long CompactionRate, long ReserveBytes, int GatherBytes, int Readers)
 {

@@ -25,7 +25,7 @@ namespace KvStore.Node.Disk;
 /// <para>Thread-safe. Writes go through the <see cref="StorageActor"/>. Reads that need no disk access run on the caller's
 /// thread.</para>
 /// </summary>
-public sealed class NodeDisk : IExtension
+internal sealed class NodeDisk : IExtension
 {
     private readonly LoadedValues _loadedValues = new();
     private readonly ActorSystem _system;

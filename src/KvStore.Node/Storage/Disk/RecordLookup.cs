@@ -1,7 +1,7 @@
 namespace KvStore.Node.Disk;
 
 /// <summary>The outcome of reading a record.</summary>
-public enum RecordLookup
+internal enum RecordLookup
 {
     /// <summary>The record was found, or is known to be absent.</summary>
     Done = 0,

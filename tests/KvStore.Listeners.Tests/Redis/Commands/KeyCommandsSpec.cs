@@ -76,8 +76,8 @@ public sealed class KeyCommandsSpec : IAsyncLifetime, IDisposable
         ImmutableArray<BucketDefinition> buckets =
         [
             BucketDefinition.Default(1),
-            new(BucketName.Create("lww"), RingEpoch.None, BucketPolicy.LastWriterWins, Quorum.OfMajorities(1), DefaultTtl: null),
-            new(Strong, RingEpoch.None, BucketPolicy.Strong, Quorum.OfMajorities(1, sloppy: false), DefaultTtl: null),
+            new(BucketName.Create("lww"), RingEpoch.None, BucketPolicy.LastWriterWins, Quorum.OfMajorities(1), defaultTtl: null),
+            new(Strong, RingEpoch.None, BucketPolicy.Strong, Quorum.OfMajorities(1, sloppy: false), defaultTtl: null),
         ];
         var node = await TestNodes.Start(_system, buckets: new BucketCatalogue(buckets, []));
         var gateway = new KeyValueGateway(node.Coordinator, node.Settings);
