@@ -12,7 +12,8 @@ public sealed class DescriptionSpec(PackedPackages packages)
     public async Task Each_package_has_a_description_a_commit_a_license_an_icon_and_release_notes()
     {
         var commit = await packages.FreshUser.Does(FreshUser.Repository, "git rev-parse HEAD");
-        Assert.Equal(23, packages.Files.Count);
+        // The tool has a package for each of three runtimes, and one that refers to them.
+        Assert.Equal(Readme.Libraries.Count + 4, packages.Files.Count);
         foreach (var file in packages.Files)
         {
             using var package = ZipFile.OpenRead(file);

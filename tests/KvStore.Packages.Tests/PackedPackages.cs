@@ -6,6 +6,9 @@ public sealed class PackedPackages : IAsyncLifetime, ICollectionFixture<PackedPa
 {
     public const string Collection = "Packages";
 
+    /// <summary>The version of the packages, which is that of every assembly in this build.</summary>
+    internal static string Version { get; } = typeof(PackedPackages).Assembly.GetName().Version!.ToString(fieldCount: 3);
+
     internal FreshUser FreshUser { get; } = new();
 
     /// <summary>The package files.</summary>

@@ -19,6 +19,9 @@ internal static partial class Readme
     public static string InstallCommand =>
         Text.Split('\n').Single(line => line.StartsWith("$ ./kv install", StringComparison.Ordinal))[2..];
 
+    /// <summary>The packages in the table of the install page, which are all but the tool.</summary>
+    public static IReadOnlyList<string> Libraries => [.. PackageRow().Matches(Install).Select(row => row.Groups[1].Value)];
+
     /// <summary>Returns the command lines of the block that contains the given one.</summary>
     public static IReadOnlyList<string> Commands(string one) =>
         [.. Block(Install, one).Split('\n').Where(line => line.StartsWith("$ ", StringComparison.Ordinal))
@@ -48,6 +51,9 @@ internal static partial class Readme
 
     [GeneratedRegex("^```[a-z]*\n(.*?)^```", RegexOptions.Singleline | RegexOptions.Multiline)]
     private static partial Regex Fence();
+
+    [GeneratedRegex(@"^\| \[(KvStore\.[\w.]+)\]", RegexOptions.Multiline)]
+    private static partial Regex PackageRow();
 
     [GeneratedRegex(@"\b(4053|6380|6382)\b")]
     private static partial Regex Port();
