@@ -38,7 +38,7 @@ public sealed class ContentsSpec(PackedPackages packages)
         }
 
         var projects = Directory.GetFiles(Path.Combine(FreshUser.Repository, "src"), "*.csproj", SearchOption.AllDirectories);
-        var libraries = projects.Where(project => !File.ReadAllText(project).Contains("<OutputType>Exe", StringComparison.Ordinal));
+        var libraries = projects.Where(path => !File.ReadAllText(path).Contains("<OutputType>Exe", StringComparison.Ordinal));
         Assert.Equal(libraries.Select(Path.GetFileNameWithoutExtension).Order(), packed.Order());
     }
 

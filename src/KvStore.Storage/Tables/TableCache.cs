@@ -14,7 +14,8 @@ namespace KvStore.Storage.Tables;
 /// 3. A failure to open a table is not cached: the next lease tries again.</para>
 /// <para>Asserting them would slow each lookup. <c>TableCacheSpec</c> checks 2 and 3.</para>
 /// </summary>
-internal sealed class TableCache(IFileSystem fileSystem, string directory, EngineOptions options, BlockCache? blocks) : IDisposable
+internal sealed class TableCache(
+    IFileSystem fileSystem, string directory, EngineOptions options, BlockCache? blocks) : IDisposable
 {
     private const int WorthSweeping = 16;
 
