@@ -62,10 +62,7 @@ public sealed partial class PublicApiSpec
             .Append(type.Name.Split('`')[0]);
 
     /// <summary>A library that this project does not reference fails to load, so none is overlooked.</summary>
-    private static IEnumerable<Assembly> Libraries() =>
-        from project in Directory.EnumerateFiles(Path.Combine(Checkout, "src"), "*.csproj", SearchOption.AllDirectories)
-        where !File.ReadAllText(project).Contains("<OutputType>Exe", StringComparison.Ordinal)
-        select Assembly.Load(Path.GetFileNameWithoutExtension(project));
+    private static IEnumerable<Assembly> Libraries() => PublishedLibraries.In(Checkout).Select(Assembly.Load);
 
     private static HashSet<string> WordsOfPagesAndExamples()
     {

@@ -1,5 +1,6 @@
 using System.IO.Compression;
 using System.Reflection.PortableExecutable;
+using KvStore.Manual;
 
 namespace KvStore.Packages;
 
@@ -37,9 +38,7 @@ public sealed class ContentsSpec(PackedPackages packages)
             }
         }
 
-        var projects = Directory.GetFiles(Path.Combine(FreshUser.Repository, "src"), "*.csproj", SearchOption.AllDirectories);
-        var libraries = projects.Where(path => !File.ReadAllText(path).Contains("<OutputType>Exe", StringComparison.Ordinal));
-        Assert.Equal(libraries.Select(Path.GetFileNameWithoutExtension).Order(), packed.Order());
+        Assert.Equal(PublishedLibraries.In(FreshUser.Repository).Order(), packed.Order());
     }
 
     [Theory]
