@@ -70,6 +70,7 @@ internal static class Structure
         .Where(property => property.GetIndexParameters().Length == 0 && !property.PropertyType.IsByRefLike)
         .OrderBy(property => property.Name, StringComparer.Ordinal);
 
-    /// <summary>The public types of Core, such as the ring, show applications only a part of what is sent.</summary>
-    private static bool HidesItsState(Type type) => type.IsVisible && type.Assembly == typeof(Core.Placement.Ring).Assembly;
+    /// <summary>These public types show applications only a part of what is sent.</summary>
+    private static bool HidesItsState(Type type) =>
+        type == typeof(Core.Placement.Ring) || type == typeof(Core.Buckets.BucketDefinition);
 }
