@@ -35,7 +35,7 @@ public sealed class ClusterDirectorySpec : IDisposable
         using var other = directory.ClaimNextNode();
 
         var refusal = await Assert.ThrowsAsync<CliException>(
-            () => MembershipCommands.StartJoiningNode(directory, layout, endpoint: null!, status: null!, site: null, default));
+            () => LocalJoin.Start(directory, layout, endpoint: null!, status: null!, site: null, default));
 
         Assert.StartsWith("another command is starting a new node", refusal.Message, StringComparison.Ordinal);
     }

@@ -146,7 +146,7 @@ internal static class PlayCommand
             throw new CliException(
                 ExitCode.Failed, $"{UpCommand.MaxNodes} nodes are already running; nothing was started. Remove one first.");
         using var endpoint = new NodeHttpClient($"127.0.0.1:{seed.HttpPort}", directory.KeysOf(cluster).For(directory, seed));
-        var joiningNode = await MembershipCommands.StartJoiningNode(
+        var (joiningNode, _) = await LocalJoin.Start(
             directory, cluster, endpoint, await endpoint.GetStatus(cancelled), site: null, cancelled);
         return $"node {joiningNode.Index} runs and waits; nothing moves before the plan is committed on node {seed.Index}";
     }

@@ -1,5 +1,4 @@
 using System.CommandLine;
-using System.Diagnostics;
 using KvStore.Cli.Commands;
 using KvStore.Cli.LocalCluster;
 using KvStore.Cli.Nodes;
@@ -126,7 +125,7 @@ internal static class MembershipCommands
                 $"'{other}' is staged already; nothing was changed and no node was started. "
                 + "kv clear discards the staged changes.");
         var site = context.Cluster.Layout?.Nodes.FirstOrDefault(node => node.Id == lost)?.Site;
-        return (await StartJoiningNode(context, endpoint, status, site)).Id;
+        return (await StartJoiningNode(context, endpoint, status, site)).Node.Id;
     }
 
     private static Command Join()
@@ -142,15 +141,16 @@ internal static class MembershipCommands
         var (endpoint, status) = await context.Cluster.StagingNode(context.Cancelled);
         using (endpoint)
         {
-            var node = await StartJoiningNode(context, endpoint, status, site);
+            var (node, isMember) = await StartJoiningNode(context, endpoint, status, site);
             if (context.WantsJson)
                 Json.Write(new { schema = 1, outcome = "done", node = node.Index, node_id = node.Id, pid = node.Pid });
+            else if (isMember) Console.WriteLine($"node {node.Index} ({node.Id}) runs, and its join is already committed");
             else Console.WriteLine($"staged: join {node.Index} ({node.Id}), which runs and waits; {NotYet}");
             return ExitCode.Done;
         }
     }
 
-    private static Task<LocalNode> StartJoiningNode(
+    private static Task<LocalJoin> StartJoiningNode(
         VerbContext context, NodeHttpClient endpoint, NodeStatus status, string? site)
     {
         var directory = context.Cluster.Directory;
@@ -161,58 +161,7 @@ internal static class MembershipCommands
                 "kv starts new nodes only for a cluster that kv up made on this machine; nothing was done. "
                 + "For other clusters, start the node with kv node --config FILE, "
                 + "with the HOST:PORT of a member in kv-store.cluster.seeds. Then run kv plan.");
-        return StartJoiningNode(directory, layout, endpoint, status, site, context.Cancelled);
-    }
-
-    /// <summary>
-    /// Starts a node with the given node as its seed, and returns once the seed has staged the join. If that fails, the new node
-    /// and its files are removed.
-    /// </summary>
-    public static async Task<LocalNode> StartJoiningNode(
-        ClusterDirectory directory, ClusterLayout layout,
-        NodeHttpClient endpoint, NodeStatus status, string? site, CancellationToken cancelled)
-    {
-        using var claim = directory.ClaimNextNode();
-        var address = status.Address;
-        layout = (directory.Load() ?? layout).WithJoiningNode(
-            address[(address.IndexOf('@', StringComparison.Ordinal) + 1)..], out var joiningNode, site);
-        LocalPorts.RequireFree([joiningNode], LocalPorts.StopTheOther);
-        directory.WriteNodeFiles(layout);
-        joiningNode = NodeProcess.Start(directory, joiningNode, init: false);
-        directory.Save(layout.With(joiningNode));
-        try
-        {
-            await WaitUntilStaged(directory, joiningNode, endpoint, cancelled);
-            return joiningNode;
-        }
-        catch
-        {
-            NodeProcess.Stop(joiningNode, TimeSpan.FromSeconds(5));
-            directory.Save(layout.Without(joiningNode));
-            System.IO.Directory.Delete(directory.NodeFolder(joiningNode), recursive: true);
-            throw;
-        }
-    }
-
-    private static async Task WaitUntilStaged(
-        ClusterDirectory directory, LocalNode node, NodeHttpClient endpoint, CancellationToken cancelled)
-    {
-        var waited = Stopwatch.StartNew();
-        var words = $"join {node.Id[..8]}";
-        var wait = NodeProcess.WaitFor(directory, node);
-        while (!wait.IsOver(waited.Elapsed, reason: ""))
-        {
-            var ring = await endpoint.GetRing(cancelled);
-            if (ring.Staged.Any(change => change.StartsWith(words, StringComparison.Ordinal))) return;
-            if (!NodeProcess.IsRunning(node))
-                throw new CliException(ExitCode.Failed,
-                    $"node {node.Index} stopped before it could ask to join; nothing was changed. Its log:\n"
-                    + $"{NodeProcess.LogTail(directory, node)}");
-            await Task.Delay(100, cancelled);
-        }
-        throw new CliException(ExitCode.Failed,
-            $"node {node.Index} could not reach {endpoint.Place} in {StartWait.Limit.TotalSeconds} s and was stopped; "
-            + "nothing was changed. Its log:\n" + NodeProcess.LogTail(directory, node));
+        return LocalJoin.Start(directory, layout, endpoint, status, site, context.Cancelled);
     }
 
     public static Argument<string> NodeArgument() =>
