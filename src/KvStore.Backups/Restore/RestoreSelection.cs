@@ -93,3 +93,11 @@ internal sealed record RestoreSelection(IReadOnlyList<BucketName> Buckets, IRead
 
 /// <summary>The keys of one bucket in one partition of the cluster that was backed up.</summary>
 internal sealed record BackupPart(PartitionId Partition, BucketDefinition Bucket);
+
+/// <summary>The buckets and tables that a repeated full restore writes, because an earlier run has restored the others.</summary>
+internal sealed record RestoreScope(IReadOnlyList<BucketName> Buckets, IReadOnlyList<string> Tables)
+{
+    public int Count() => Buckets.Count + Tables.Count;
+
+    public RestoreScope Union(RestoreScope other) => new([.. Buckets.Union(other.Buckets)], [.. Tables.Union(other.Tables)]);
+}

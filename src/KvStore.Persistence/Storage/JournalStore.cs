@@ -200,3 +200,32 @@ internal sealed class JournalStore
         public override Stores CreateExtension(ExtendedActorSystem system) => new();
     }
 }
+
+/// <summary>The settings that are fixed when a journal is created. Null stands for <c>auto</c>. Immutable.</summary>
+internal sealed record WantedLayout(int? Slices, bool? IndexesAll)
+{
+    private const int DefaultSlices = 8;
+
+    public JournalLayout ForNewJournal => new(Slices ?? DefaultSlices, IndexesAll ?? true);
+
+    public static WantedLayout Read(Config plugin) => new(
+        plugin.GetString("slices") == "auto" ? null : plugin.GetInt("slices"),
+        plugin.GetString("all-events") == "auto" ? null : plugin.GetBoolean("all-events"));
+
+    public bool Allows(JournalLayout stored) =>
+        (Slices is null || Slices == stored.Slices) && (IndexesAll is null || IndexesAll == stored.IndexesAll);
+}
+
+/// <summary>
+/// Identifies an actor system as the writer of persistence ids. All its plugins share one, because an actor's snapshot store may
+/// reach the journal through another plugin than its events do. Thread-safe.
+/// </summary>
+/// <param name="id">A random number.</param>
+internal sealed class WriteSource(ulong id)
+{
+    private ulong _writes;
+
+    public ulong Id => id;
+
+    public UniqueId Next() => new(id, Interlocked.Increment(ref _writes));
+}

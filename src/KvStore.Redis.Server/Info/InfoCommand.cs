@@ -129,3 +129,6 @@ internal sealed class InfoCommand(
     private sealed record DatabaseCounts(
         long BeganAt, RingEpoch Epoch, BucketName Zero, KeyTotals OfZero, List<(BucketName Name, KeyTotals? Tally)> Others);
 }
+
+/// <summary>The size of a bucket that has a limit, and the largest that this node has counted. Both are 0 otherwise.</summary>
+internal readonly record struct BucketSize(long Bytes, long PeakBytes);

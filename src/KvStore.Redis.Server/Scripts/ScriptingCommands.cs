@@ -152,3 +152,6 @@ internal sealed class ScriptingCommands(KeyAccess keys)
         }
     }
 }
+
+/// <summary>This node's cached scripts and the cluster's function libraries. Sizes are those of the source text.</summary>
+internal readonly record struct ScriptUsage(int Scripts, long ScriptBytes, int Libraries, int Functions, long LibraryBytes);

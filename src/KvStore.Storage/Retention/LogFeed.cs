@@ -115,3 +115,21 @@ internal sealed class LogFeed(StoreContext context, TableCatalog catalog, Commit
     /// <summary>A place in the log at or before the batch that follows the sequence number <c>Last</c>.</summary>
     internal sealed record Place(ulong Last, FileNumber Segment, long Offset);
 }
+
+/// <summary>Receives what a <see cref="LogFeed"/> reads, in order. Bytes are valid only during the call.</summary>
+internal interface ILogSink
+{
+    /// <summary>A skip has no operations. The parts of an ingested table have the count 0.</summary>
+    void OnBatch(ulong first, ulong count, ReadOnlySpan<byte> operations);
+
+    /// <summary>The parts of an image directly precede the record of its replace, which begins at <c>first</c>.</summary>
+    void OnImagePart(ulong first, ImagePart part);
+}
+
+/// <summary>The part of the commit log that a reader asks for.</summary>
+/// <param name="After">The last sequence number that the reader has.</param>
+/// <param name="Through">The read ends with the batch that has this number.</param>
+/// <param name="MaxBytes">It also ends once it has this size.</param>
+/// <param name="ImageOffset">How many bytes the reader has of the image that follows <c>After</c>. Null if it knows neither
+/// images nor skips.</param>
+internal readonly record struct LogRead(ulong After, ulong Through, int MaxBytes, long? ImageOffset);

@@ -80,3 +80,12 @@ internal sealed partial class PreciseClock : IDelayClock
     [LibraryImport("libc", EntryPoint = "usleep")]
     private static partial int SleepMicroseconds(uint microseconds);
 }
+
+/// <summary>The monotonic time of an emulated network. Thread-safe.</summary>
+internal interface IDelayClock
+{
+    TimeSpan Now { get; }
+
+    /// <summary>Completes at the given time, and never earlier. Continuations run on the clock's thread.</summary>
+    Task Until(TimeSpan due);
+}

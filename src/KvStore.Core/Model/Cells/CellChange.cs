@@ -1,4 +1,5 @@
 using KvStore.Core.Causality;
+using KvStore.Core.Identity;
 using KvStore.Core.Objects;
 
 namespace KvStore.Core.Cells;
@@ -87,4 +88,14 @@ internal sealed record CellChange(
             var isWritten = Written.Find(type, ours.Name.Span) is not null;
             return isWritten ? ours : Cell.Merge(ours, ourKnownWrites, theirs: null, theirKnownWrites);
         });
+}
+
+/// <summary>The part of a <see cref="CellChange"/> that takes over the cells of another key.</summary>
+/// <param name="Source">That key. The same write replaces its content.</param>
+/// <param name="SourceSum">The hash sum of its cells. A replica that has other cells must fetch the result instead.</param>
+/// <param name="Write">The write that all cells get.</param>
+internal sealed record CellRename(Key Source, ulong SourceSum, CellWrite Write)
+{
+    /// <summary>The maximum size of its encoding.</summary>
+    public long Bytes => Source.Length + ClockCodec.MaxDot + 4 * ClockCodec.MaxVarint;
 }

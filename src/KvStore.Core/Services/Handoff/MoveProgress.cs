@@ -73,3 +73,28 @@ internal sealed class MoveProgress
         return (long)Math.Ceiling(elapsed.TotalSeconds * left / progress);
     }
 }
+
+/// <summary>A node's figures of the running ring change. The default is that of a ring at rest.</summary>
+/// <param name="BytesReceived">The bytes of images that it has received during the change.</param>
+/// <param name="BytesSent">The bytes of images that it has sent during the change.</param>
+/// <param name="ReceiveRate">The recent bytes per second.</param>
+/// <param name="SendRate">The recent bytes per second.</param>
+/// <param name="RemainingSeconds">The time until all partitions of the cluster are filled; null if it is unknown.</param>
+internal readonly record struct MoveEstimate(
+    long BytesReceived, long BytesSent, long ReceiveRate, long SendRate, long? RemainingSeconds);
+
+/// <summary>What a node knows of a running ring change at one moment.</summary>
+/// <param name="At">The monotonic clock.</param>
+/// <param name="Filled">The partitions whose new primaries have their data.</param>
+/// <param name="Unfilled">The partitions that wait or are being filled.</param>
+internal sealed record MoveSample(TimeSpan At, int Filled, int Unfilled)
+{
+    /// <summary>The sum of the transferred shares of the unfilled partitions whose images this node sends or receives.</summary>
+    public double PartlyFilled { get; init; }
+
+    /// <summary>The bytes of images since the node's start.</summary>
+    public long BytesReceived { get; init; }
+
+    /// <inheritdoc cref="BytesReceived"/>
+    public long BytesSent { get; init; }
+}

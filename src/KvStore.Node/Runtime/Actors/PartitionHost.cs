@@ -103,3 +103,9 @@ internal sealed class PartitionHost<TPart>(IActorRef actor, IScheduler scheduler
         SendToWorker(slot.Partition, new Handover<Loan<TPart>>(new Loan<TPart>(slot, messages)));
     }
 }
+
+/// <summary>
+/// A partition with messages that may block. It travels to a worker and back in a <see cref="Handover{TState}"/>.
+/// </summary>
+internal sealed record Loan<TPart>(PartitionSlot<TPart> Slot, Backlog Messages)
+    where TPart : class, IHostedPart;
