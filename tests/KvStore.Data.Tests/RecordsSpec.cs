@@ -8,7 +8,7 @@ public sealed class RecordsSpec
 {
     private static readonly Incarnation Tenure = Incarnation.Of(new NodeId(1, 2), 3, 4);
 
-    public static TheoryData Metas => new TheoryData<ReplicaMeta>
+    public static IEnumerable<object[]> Metas => new TheoryData<ReplicaMeta>
     {
         ReplicaMeta.New,
         ReplicaMeta.ToBeFilled,

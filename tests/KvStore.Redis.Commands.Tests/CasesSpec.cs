@@ -128,6 +128,8 @@ public sealed class CasesSpec
         ab@20000   | KV.RENEWIF k b 30000       | :0                     | ab@20000
         ab@20000   | KV.RENEWIF k a 5000        | :0                     | ab@20000
         ab         | KV.RENEWIF k a 30000       | :0                     | ab
+        10@20000   | KV.INCREMENT k -3          | :7                     | 7@20000
+        10@9000    | KV.INCREMENT k 1           | :1                     | 1
         v          | KV.WRITEIF k x 0           | -ERR syntax error      | v
         v          | KV.WRITEIF k 0 -1 w        | -ERR syntax error      | v
         v#2        | KV.PUT k w VERSION 2       | *4 $5 value $1 w $7 version :3         | w#3

@@ -31,7 +31,7 @@ public sealed class InterruptedChangeSpec
     private ulong _requests;
 
     /// <summary>The long run has every kind of change, phase and node. The usual run has one case for each role.</summary>
-    public static TheoryData Cases
+    public static IEnumerable<object[]> Cases
     {
         get
         {

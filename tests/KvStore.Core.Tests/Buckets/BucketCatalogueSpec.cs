@@ -176,7 +176,7 @@ public sealed class BucketCatalogueSpec
             step => Assert.NotNull(step.Buckets.Find(Users)));
     }
 
-    public static TheoryData Refused() => new TheoryData<string, BucketProblem, string>
+    public static IEnumerable<object[]> Refused() => new TheoryData<string, BucketProblem, string>
     {
         { "create users siblings 3", BucketProblem.Exists, "Bucket 'users' exists already. Nothing was changed. Change it" },
         { "create kv.ring siblings 3", BucketProblem.Reserved, "begins with 'kv.'" },

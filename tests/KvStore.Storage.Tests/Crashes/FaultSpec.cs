@@ -18,7 +18,7 @@ public class FaultSpec
         [Step.Rotate, Step.Rotate, Step.RangeDelete, Step.Rotate, Step.Compact, Step.Put],
     ];
 
-    public static TheoryData Cases =>
+    public static IEnumerable<object[]> Cases =>
         new EveryPair<Fault, int>([Fault.IOError, Fault.NoSpace, Fault.ShortWrite, Fault.BitFlip], [0, 1, 2]);
 
     [Theory]
