@@ -70,6 +70,9 @@ internal sealed class Counter
     public Int128? Value =>
         Latest is null ? null : Head is null or { IsTombstone: true } ? Added : NumberOf(Head.Value.Span) + Added;
 
+    /// <summary>Whether <see cref="Shown"/> gives the same value and expiry once a later string is the head.</summary>
+    public bool CanBecomeSibling => _state.HeadCount == 1 && Head is { } head && IsBase(head) && head.ExpiresAt == ExpiresAt;
+
     /// <summary>Returns all tallies, which a head records as spent if it replaces the value.</summary>
     public ImmutableArray<Tally> All()
     {
@@ -87,16 +90,36 @@ internal sealed class Counter
     /// </summary>
     public Sibling Shown(Sibling head)
     {
-        if (head == Head || !head.Request.IsNone || NumberOf(head.Value.Span) is not { } count) return head.With(null);
-        List<Tally> replaced = [];
-        foreach (var any in _state.Siblings)
-        {
-            foreach (var tally in any.IsTotal ? [] : any.Part?.Tallies ?? []) Raise(replaced, tally);
-        }
+        if (head == Head || !IsBase(head)) return head.With(null);
+        var count = NumberOf(head.Value.Span)!.Value;
         foreach (var tally in All()) count += tally.Sum;
-        foreach (var tally in replaced) count -= tally.Sum;
+        foreach (var tally in Replaced()) count -= tally.Sum;
         return Sibling.OfValue(head.Dot, TextOf(count)).With(default, head.Timestamp, head.ExpiresAt);
     }
+
+    /// <summary>Whether a counter is shown beside a later string, and a context lacks its base or an increment.</summary>
+    public bool HasSiblingUnseenBy(VersionVector context)
+    {
+        var replaced = Replaced();
+        var siblings = _state.Siblings.ToArray();
+        var bases = Array.FindAll(siblings, head => head != Head && IsBase(head));
+        var totals = Array.FindAll(siblings, total => total.IsTotal && !replaced.Contains(total.Part!.Tallies[0]));
+        return bases.Length > 0 && totals.Length > 0 && !bases.Concat(totals).All(one => context.Covers(one.Dot));
+    }
+
+    /// <summary>Returns the tallies that the heads record, without those that are spent only because of their time.</summary>
+    public List<Tally> Replaced()
+    {
+        List<Tally> replaced = [];
+        foreach (var sibling in _state.Siblings)
+        {
+            foreach (var tally in sibling.IsTotal ? [] : sibling.Part?.Tallies ?? []) Raise(replaced, tally);
+        }
+        return replaced;
+    }
+
+    /// <summary>Whether increments may have started from a head. A head loses its request ID when they do.</summary>
+    public static bool IsBase(Sibling head) => head.Request.IsNone && NumberOf(head.Value.Span) is not null;
 
     public static byte[] TextOf(Int128 number)
     {

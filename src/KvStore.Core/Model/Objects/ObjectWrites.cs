@@ -27,17 +27,26 @@ internal static class ObjectWrites
             stays: sibling => sibling.IsTotal || (sibling.Type == ObjectType.Bytes && !context.Covers(sibling.Dot)));
 
     /// <summary>
-    /// As <see cref="Replace"/>, but a counter value that the writer has not seen stays: after a delete as it is, and
-    /// otherwise as a string sibling under the second dot.
+    /// As <see cref="Replace"/>, but a counter that the writer has not seen in full stays. It keeps its dots, so that a client
+    /// that has read it can still replace it. Only a value that no head can show is copied to a string under the second dot.
     /// </summary>
     public static SiblingSet Put(SiblingSet held, VersionVector context, Sibling version, Dot second)
     {
-        if (held.IsPlain || !held.Discard(context).Any() || ObjectView.HeadOf(held) is not null
-            || new Counter(held).Value is null)
+        if (held.IsPlain || !held.Discard(context).Any() || ObjectView.HeadOf(held) is not null)
             return Replace(held, context, version);
 
-        // Under a new dot, the value would also survive the delete of a client that has read it.
+        var counter = new Counter(held);
+        if (counter.Value is null)
+        {
+            var keepsCounter = counter.HasSiblingUnseenBy(context);
+            return keepsCounter ? AddBesideCounter(held, context, version) : Replace(held, context, version);
+        }
         if (version.IsTombstone) return SiblingSet.Wrap(held.Context.With(second), held.Siblings.ToArray()).With(held.Cells);
+
+        // Increments that are stamped later than the new string would be added to it.
+        var beside = AddBesideCounter(held, context, version);
+        if (counter.CanBecomeSibling && new Counter(beside).Latest is null) return beside;
+
         var count = ObjectView.Flatten(held).Siblings[0];
         var written = Replace(held, context.Join(held.Context), version);
         return Replace(
@@ -120,6 +129,16 @@ internal static class ObjectWrites
         Add(
             held, held.Context, Sibling.Tombstone(dot).With(default, SiblingView.Latest(held)!.Timestamp, expiresAt: 0),
             stays: static _ => false);
+
+    /// <summary>Adds a version that replaces no more increments, as if it were written at a replica that lacks them.</summary>
+    private static SiblingSet AddBesideCounter(SiblingSet held, VersionVector context, Sibling version)
+    {
+        var part = ObjectPart.HeadOf(ObjectType.Bytes, HybridTimestamp.None, [.. new Counter(held).Replaced()]);
+        return Add(held, context, version.With(part), Stays);
+
+        bool Stays(Sibling sibling) =>
+            sibling.IsTotal || Counter.IsBase(sibling) || (sibling.Type == ObjectType.Bytes && !context.Covers(sibling.Dot));
+    }
 
     private static ImmutableArray<Tally> OverwrittenTotals(SiblingSet held) =>
         held.Siblings is [] or [{ Part: null or { Tallies: [] } }] ? [] : new Counter(held).All();

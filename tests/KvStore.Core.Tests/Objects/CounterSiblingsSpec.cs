@@ -1,0 +1,84 @@
+using KvStore.Core.Causality;
+using static KvStore.Core.Tests.Objects.ObjectOperations;
+
+namespace KvStore.Core.Tests.Objects;
+
+/// <summary>A write with a context replaces a counter exactly if its client has seen every increment.</summary>
+public sealed class CounterSiblingsSpec
+{
+    private readonly TestReplicaSet _primaries = new();
+
+    private TestReplica A => _primaries.All[0];
+
+    private TestReplica B => _primaries.All[1];
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void A_counter_beside_a_sibling_is_replaced_by_a_client_that_has_read_it(bool isSiblingMerged)
+    {
+        A.Run(IncrBy(5));
+        var read = A.Run(IncrBy(2));
+        AddSibling("100", isSiblingMerged);
+        Assert.Equal(["100", "7"], Values());
+
+        A.Put("new", read);
+
+        Assert.Equal(["100", "new"], Values());
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void A_counter_beside_a_sibling_survives_the_clients_that_have_missed_an_increment(bool isSiblingMerged)
+    {
+        var stale = A.Run(IncrBy(5));
+        A.Run(IncrBy(2));
+        AddSibling("100", isSiblingMerged);
+
+        A.Put("stale", stale);
+        A.Put("blind", SiblingSet.Empty);
+
+        Assert.Equal(["100", "7", "blind", "stale"], Values());
+        A.Put("all", A.State);
+        Assert.Equal(["all"], Values());
+    }
+
+    [Fact]
+    public void A_counter_that_has_outlived_a_delete_keeps_its_value_beside_a_sibling()
+    {
+        B.Merge(A.Run(IncrBy(5)));
+        B.Run(Del);
+        A.Run(IncrBy(2));
+        Assert.Equal(["2"], Values());
+
+        A.Put("100", SiblingSet.Empty);
+
+        Assert.Equal(["100", "2"], Values());
+    }
+
+    [Fact]
+    public void An_increment_continues_from_the_latest_sibling()
+    {
+        A.Run(IncrBy(5));
+        A.Put("100", SiblingSet.Empty);
+
+        A.Run(IncrBy(1));
+
+        Assert.Equal(["101"], Values());
+    }
+
+    /// <summary>Writes without a context, at a replica that has the counter or at one that learns of it later.</summary>
+    private void AddSibling(string value, bool isMerged)
+    {
+        (isMerged ? B : A).Put(value, SiblingSet.Empty);
+        _primaries.Heal();
+    }
+
+    private string[] Values()
+    {
+        _primaries.Heal();
+        var shown = SiblingView.Shown(A.State, ConflictPolicy.Siblings, _primaries.Wall);
+        return [.. shown.Select(version => TestReplica.Text(version.Value)).Order(StringComparer.Ordinal)];
+    }
+}
