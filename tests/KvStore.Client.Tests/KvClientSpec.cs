@@ -93,6 +93,16 @@ public sealed class KvClientSpec(SmallCluster cluster) : IClassFixture<SmallClus
     }
 
     [Fact]
+    public async Task The_context_of_a_write_beside_an_expired_value_is_that_of_a_read()
+    {
+        Assert.True((await _client.PutAsync("claim", "old", options: Expired)).IsDone);
+
+        var written = await _client.PutAsync("claim", "new");
+
+        Assert.Equal((await _client.GetAsync("claim")).Context, written.Context);
+    }
+
+    [Fact]
     public async Task An_increment_does_not_discard_a_sibling_whose_later_one_has_expired()
     {
         Assert.True((await _client.PutAsync("stock", "40")).IsDone);
@@ -120,6 +130,18 @@ public sealed class KvClientSpec(SmallCluster cluster) : IClassFixture<SmallClus
         Assert.True((await _client.DeleteAsync("visits", current.Context)).IsDone);
 
         Assert.Equal(ReadStatus.Absent, (await _client.GetAsync("visits")).Status);
+    }
+
+    [Fact]
+    public async Task A_counter_that_has_got_a_sibling_is_deleted_by_a_client_that_has_read_it()
+    {
+        await _client.IncrementAsync("votes");
+        var read = await _client.GetAsync("votes");
+        Assert.True((await _client.PutAsync("votes", "unseen")).IsDone);
+
+        Assert.True((await _client.DeleteAsync("votes", read.Context)).IsDone);
+
+        Assert.Equal("unseen", (await _client.GetAsync("votes")).Text);
     }
 
     [Fact]

@@ -34,12 +34,13 @@ internal sealed record CausalContext(VersionVector Seen, HybridTimestamp Latest)
     /// </summary>
     /// <param name="written">The dot of the write.</param>
     /// <param name="state">The state after it.</param>
-    /// <param name="shown">The versions of that state that a read would return. The others need no protection.</param>
-    public CausalContext AfterWrite(Dot? written, SiblingSet state, IReadOnlyList<Sibling> shown)
+    /// <param name="policy">The bucket's conflict policy.</param>
+    /// <param name="wallMilliseconds">The time.</param>
+    public CausalContext AfterWrite(Dot? written, SiblingSet state, ConflictPolicy policy, long wallMilliseconds)
     {
         // A write that was sent again can have a second dot, under which it is shown.
         var request = written is { } dot ? state.Find(dot)?.Request ?? default : default;
-        return shown.All(IsOwn) ? Of(state) : this;
+        return SiblingView.Shown(state, policy, wallMilliseconds).All(IsOwn) ? At(state, wallMilliseconds) : this;
 
         bool IsOwn(Sibling version) => version.Dot == written || (!request.IsNone && version.Request == request);
     }

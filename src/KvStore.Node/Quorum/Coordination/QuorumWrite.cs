@@ -186,7 +186,7 @@ internal sealed class QuorumWrite(PreferenceList preferenceList, Quorum quorum, 
         };
 
     private CausalContext ContextAfter(Dot? written, SiblingSet state) =>
-        write.Context.AfterWrite(written, state, SiblingView.Shown(state, write.Bucket.Conflicts, Node.Clock.Now));
+        write.Context.AfterWrite(written, state, write.Bucket.Conflicts, Node.Clock.Now);
 
     /// <summary>A write with its decoded causal context and the bucket whose rules apply to it.</summary>
     public readonly record struct Write(RequestEnvelope Envelope, CausalContext Context, BucketDefinition Bucket)
