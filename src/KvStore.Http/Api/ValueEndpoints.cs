@@ -1,4 +1,5 @@
 using System.Globalization;
+using KvStore.Http.Api.OpenApi;
 using KvStore.Http.Contracts.Keys;
 using KvStore.Node.Memory;
 using KvStore.Ports.Keys;
@@ -30,14 +31,15 @@ internal sealed class ValueEndpoints(KeySpaces spaces)
             routes.MapRead(pattern, (HttpContext context) => values.Read(context))
                 .Needs(read.As("GET").Taking(ValueRequest.OfReads))
                 .Returns(ResponseShape.Bytes, ResponseShape.Of<SiblingsResponse>(StatusCodes.Status300MultipleChoices))
-                .Returns(ValueResponses.WrongType);
+                .Returns(ValueResponses.WrongType).WithMetadata(ConditionHeaders.OfReads);
             routes.MapPut(pattern, (HttpContext context) => values.Write(context))
                 .Needs(conditional.As("SET").Taking(ValueRequest.OfWrites)).WithMetadata(RawBodyMetadata.Instance)
-                .ReadsBytes().Returns(ResponseShape.Empty);
+                .ReadsBytes().Returns(ResponseShape.Empty).WithMetadata(ConditionHeaders.OfWrites);
             routes.MapPost(pattern, (HttpContext context) => values.Increment(context))
                 .Needs(write.As("INCRBY").Taking(ValueRequest.OfIncrements)).Returns(ResponseShape.Text);
             routes.MapDelete(pattern, (HttpContext context) => values.Write(context))
-                .Needs(conditional.As("DEL").Taking(ValueRequest.OfDeletes)).Returns(ResponseShape.Empty);
+                .Needs(conditional.As("DEL").Taking(ValueRequest.OfDeletes))
+                .Returns(ResponseShape.Empty).WithMetadata(ConditionHeaders.OfWrites);
         }
     }
 

@@ -68,6 +68,20 @@ public sealed class OpenApiSpec(HttpNode node) : IClassFixture<HttpNode>
         Assert.Equal(expected, string.Join(' ', names));
     }
 
+    [Theory]
+    [InlineData("GET /v1/keys/{key}", "If-None-Match", "200", "304")]
+    [InlineData("PUT /v1/keys/{key}", "If-Match If-None-Match", "204", "412")]
+    [InlineData("DELETE /v1/buckets/{bucket}/keys/{key}", "If-Match If-None-Match", "204", "412")]
+    public async Task A_conditional_request_has_its_headers(string request, string conditions, string tagged, string unmet)
+    {
+        var operation = OperationsIn(await Document()).Single(one => one.Request == request).Json;
+
+        var headers = operation["parameters"]!.AsArray().Where(one => $"{one!["in"]}" == "header");
+        Assert.Equal(conditions, string.Join(' ', headers.Select(one => one!["name"])));
+        Assert.NotNull(operation["responses"]![tagged]!["headers"]!["ETag"]);
+        Assert.NotNull(operation["responses"]![unmet]);
+    }
+
     [Fact]
     public async Task A_read_without_parameters_returns_the_record_that_its_route_declares()
     {

@@ -77,6 +77,7 @@ internal sealed class ApiOperation(RouteEndpoint route)
         OpenApiOperation operation, OpenApiOperationTransformerContext context, CancellationToken cancelled)
     {
         operation.Parameters = [.. Parameters()];
+        route.Metadata.GetMetadata<ConditionHeaders>()?.AddTo(operation);
         if (Rule.Role is { } role)
         {
             operation.Description = $"Needs the role {role.Name()}{(Rule.AllowsOwner ? ", or the account itself" : "")}.";
