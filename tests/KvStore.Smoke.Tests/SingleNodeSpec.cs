@@ -17,6 +17,16 @@ public sealed class SingleNodeSpec
     }
 
     [Fact]
+    public async Task A_failure_keeps_its_exit_code_when_the_output_goes_to_a_full_disk()
+    {
+        const string command = """exec dotnet "$0" status --json --no-such-option > /dev/full""";
+
+        var ended = await Programs.Run("sh", ["-c", command, Programs.Cli]);
+
+        Assert.Equal(2, ended.ExitCode);
+    }
+
+    [Fact]
     public async Task A_write_of_a_Redis_Cluster_client_survives_kill_9_and_the_node_then_stops_gracefully()
     {
         const string settings = "kv-store { listeners.resp.cluster.enabled = on, quorum { n = 1, r = 1, w = 1 } }";

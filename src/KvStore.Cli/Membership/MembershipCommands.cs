@@ -12,6 +12,7 @@ namespace KvStore.Cli.Membership;
 /// <summary>Commands that stage a change of the members for kv commit, and kv membership, which automates that.</summary>
 internal static class MembershipCommands
 {
+    private const string Automatic = "automatic";
     private const string NotYet = "nothing moves yet. kv plan shows what would move, kv commit starts it";
 
     public static IEnumerable<Command> Create() =>
@@ -48,7 +49,7 @@ internal static class MembershipCommands
     private static Command Mode()
     {
         var mode = new Argument<string>("mode") { Description = "automatic or manual", Arity = ArgumentArity.ZeroOrOne };
-        mode.AcceptOnlyFromAmong("automatic", "manual");
+        mode.AcceptOnlyFromAmong(Automatic, "manual");
         return HttpVerb.Create("membership", "Show or set whether nodes join and are removed automatically.", async context =>
         {
             if (context.Parsed.GetValue(mode) is { } chosen)
@@ -145,6 +146,8 @@ internal static class MembershipCommands
             if (context.WantsJson)
                 Json.Write(new { schema = 1, outcome = "done", node = node.Index, node_id = node.Id, pid = node.Pid });
             else if (isMember) Console.WriteLine($"node {node.Index} ({node.Id}) runs, and its join is already committed");
+            else if (status.Membership == Automatic)
+                Console.WriteLine($"node {node.Index} ({node.Id}) runs, and joins without kv commit: membership is automatic");
             else Console.WriteLine($"staged: join {node.Index} ({node.Id}), which runs and waits; {NotYet}");
             return ExitCode.Done;
         }

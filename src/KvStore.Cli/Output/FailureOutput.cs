@@ -14,15 +14,16 @@ internal sealed class FailureOutput(bool wantsJson)
     /// <returns>The exit code.</returns>
     public int Say(int exitCode, string message)
     {
-        Console.Error.WriteLine($"kv: {message}");
-        if (wantsJson)
-            Json.Write(new
-            {
-                schema = 1,
-                outcome = exitCode == ExitCode.Unknown ? "unknown" : "refused",
-                message,
-                exit_code = exitCode,
-            });
+        var outcome = exitCode == ExitCode.Unknown ? "unknown" : "refused";
+        try
+        {
+            Console.Error.WriteLine($"kv: {message}");
+            if (wantsJson) Json.Write(new { schema = 1, outcome, message, exit_code = exitCode });
+        }
+        catch (IOException)
+        {
+            // The output goes to a full disk, which may be the failure itself. Only the exit code can report it.
+        }
         return exitCode;
     }
 

@@ -54,7 +54,7 @@ internal static class ImportOutput
                 + $"written before. If a client has deleted one of them since, delete it again. See {doubts.WrittenPath}");
         if (doubts.Kept == 0) return ExitCode.Done;
         HttpVerb.Remark(
-            $"kept {ProgressLine.Count(doubts.Kept, noun)} with other values than in the file. Either clients have written them "
+            $"kept {ProgressLine.Count(doubts.Kept, noun)} that may differ from the file. Either clients have written them "
             + "since the interruption, or the import had not replaced them yet. To overwrite them, import them again. "
             + $"See {doubts.KeptPath}");
         return ExitCode.Unknown;
