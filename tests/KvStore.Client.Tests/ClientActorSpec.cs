@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using System.Text;
 using Akka.Actor;
+using Akka.Configuration;
 using Akka.TestKit.Xunit2;
 using KvStore.Client.Connection;
 using KvStore.Client.Requests;
@@ -32,7 +33,8 @@ public sealed class ClientActorSpec : TestKit, IAsyncLifetime
 
     private readonly ScriptedNode[] _nodes = [new(), new(), new()];
 
-    public ClientActorSpec() : base(KvClient.Configuration)
+    public ClientActorSpec()
+        : base(ConfigurationFactory.ParseString(ShiftedClock.AheadBy(0)).WithFallback(KvClient.Configuration))
     {
     }
 
@@ -102,8 +104,10 @@ public sealed class ClientActorSpec : TestKit, IAsyncLifetime
             };
         });
 
-        var result = await client.Call<StrongResult>(
+        var call = client.Call<StrongResult>(
             new StrongCall(Rings.SomeKey, new StrongOperation.Put(Encoding.UTF8.GetBytes("v")), Options.RequestTimeout));
+        await EndAttempt(client, isSent: () => repeats.Count == 2);
+        var result = await call;
 
         Assert.Equal([false, false, true], repeats);
         Assert.Equal((StrongStatus.Unknown, 3), (result.Status, result.Attempts));
@@ -452,8 +456,12 @@ public sealed class ClientActorSpec : TestKit, IAsyncLifetime
                 run.Request, run.IsRepeat ? RequestResult.NotDone : RequestResult.Unknown, CommandFailure.StaleRing, default);
         });
 
-        Assert.Equal(WriteStatus.Unknown, (await Run(client)).Status);
-        Assert.Equal(WriteStatus.Unknown, (await Run(client)).Status);
+        foreach (var sequence in (ulong[])[1, 2])
+        {
+            var call = Run(client);
+            await EndAttempt(client, isSent: () => asked.Any(run => run.Request.Sequence == sequence));
+            Assert.Equal(WriteStatus.Unknown, (await call).Status);
+        }
 
         Assert.Equal([1UL, 2UL], asked.Where(run => !run.IsRepeat).Select(run => run.Request.Sequence));
         Assert.Contains(asked, run => run.IsRepeat);
@@ -481,6 +489,14 @@ public sealed class ClientActorSpec : TestKit, IAsyncLifetime
         Assert.Equal(WriteStatus.NotDone, refused.Status);
         Assert.Contains("Upgrade all nodes", refused.Problem, StringComparison.Ordinal);
         Assert.All(_nodes, node => Assert.Empty(node.Asked));
+    }
+
+    /// <summary>After an unknown outcome, the client waits until the attempt can no longer start. This skips that time.</summary>
+    private async Task EndAttempt(IActorRef client, Func<bool> isSent)
+    {
+        await AwaitAssertAsync(() => Assert.True(isSent()), Options.RequestTimeout);
+        ((ShiftedClock)Sys.Scheduler).Skip(Options.AttemptTimeout);
+        client.Tell(WakeTimer.Wake.Instance);
     }
 
     private IActorRef ClientOf(string[] addresses)

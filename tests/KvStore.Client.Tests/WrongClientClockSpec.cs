@@ -52,7 +52,7 @@ public sealed class WrongClientClockSpec(SmallCluster cluster) : SharedNodesSpec
 
     private async Task WithClockAhead(int hours, Func<KvClient, Task> test)
     {
-        var settings = ConfigurationFactory.ParseString(WrongWallClock.AheadBy(hours)).WithFallback(KvClient.Configuration);
+        var settings = ConfigurationFactory.ParseString(ShiftedClock.AheadBy(hours)).WithFallback(KvClient.Configuration);
         await using var client = KvClient.Create([Cluster.ContactPoint(0)], Options, _ => ActorSystem.Create("client", settings));
         await test(client);
     }

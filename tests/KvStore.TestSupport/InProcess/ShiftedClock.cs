@@ -5,25 +5,31 @@ using Akka.Event;
 
 namespace KvStore.TestSupport.InProcess;
 
-/// <summary>The scheduler of a machine whose wall clock is wrong. Its monotonic clock and its timers are right.</summary>
-public sealed class WrongWallClock(Config settings, ILoggingAdapter log) : SchedulerBase(settings, log), IDisposable
+/// <summary>A scheduler with real timers, whose wall clock can be wrong, and whose monotonic clock can skip ahead.</summary>
+public sealed class ShiftedClock(Config settings, ILoggingAdapter log) : SchedulerBase(settings, log), IDisposable
 {
     private readonly HashedWheelTimerScheduler _real = new(settings, log);
     private readonly TimeSpan _error = TimeSpan.FromHours(settings.GetInt("test.clock-error-hours"));
+    private long _skippedTicks;
 
-    public override TimeSpan MonotonicClock => _real.MonotonicClock;
+    public override TimeSpan MonotonicClock => _real.MonotonicClock + Skipped;
 
-    public override TimeSpan HighResMonotonicClock => _real.HighResMonotonicClock;
+    public override TimeSpan HighResMonotonicClock => _real.HighResMonotonicClock + Skipped;
 
     protected override DateTimeOffset TimeNow => DateTimeOffset.UtcNow + _error;
 
     private IScheduler Real => _real;
 
+    private TimeSpan Skipped => TimeSpan.FromTicks(Volatile.Read(ref _skippedTicks));
+
     /// <summary>Returns the settings of an actor system whose clock is ahead by these hours, which may be negative.</summary>
     public static string AheadBy(int hours) => $"""
-        akka.scheduler.implementation = "{typeof(WrongWallClock).AssemblyQualifiedName}"
+        akka.scheduler.implementation = "{typeof(ShiftedClock).AssemblyQualifiedName}"
         test.clock-error-hours = {hours}
         """;
+
+    /// <summary>Advances the monotonic clock. No timer fires earlier for it.</summary>
+    public void Skip(TimeSpan time) => Interlocked.Add(ref _skippedTicks, time.Ticks);
 
     public void Dispose() => _real.Dispose();
 

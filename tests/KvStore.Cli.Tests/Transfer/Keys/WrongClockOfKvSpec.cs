@@ -12,7 +12,7 @@ public sealed class WrongClockOfKvSpec
     [Fact]
     public async Task A_fast_clock_loses_no_live_key()
     {
-        await using var node = await CommandNode.StartWith(WrongWallClock.AheadBy(hours: -10));
+        await using var node = await CommandNode.StartWith(ShiftedClock.AheadBy(hours: -10));
         var file = node.PathOf("keys.jsonl");
         var backup = node.PathOf("backup");
         node.Ask("default", "SET session anna EX 3600");
@@ -35,7 +35,7 @@ public sealed class WrongClockOfKvSpec
     [Fact]
     public async Task A_clock_that_has_jumped_ahead_removes_no_recent_backup()
     {
-        await using var node = await CommandNode.StartWith(WrongWallClock.AheadBy(hours: -10));
+        await using var node = await CommandNode.StartWith(ShiftedClock.AheadBy(hours: -10));
         await node.Kv($"backup {node.PathOf("backups")}");
         var folder = BackupFolder.Open(node.PathOf("backups"));
         var first = folder.Read();
@@ -50,7 +50,7 @@ public sealed class WrongClockOfKvSpec
     [Fact]
     public async Task A_slow_clock_shortens_no_time_to_live()
     {
-        await using var node = await CommandNode.StartWith(WrongWallClock.AheadBy(hours: 10));
+        await using var node = await CommandNode.StartWith(ShiftedClock.AheadBy(hours: 10));
         await File.WriteAllTextAsync(node.PathOf("keys.jsonl"), """{"key":"imported","value":"v","ttl":3600}""");
 
         await node.Kv("put token v --ttl 3600");
