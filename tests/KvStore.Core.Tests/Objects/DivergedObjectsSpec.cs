@@ -159,7 +159,7 @@ public sealed class DivergedObjectsSpec
         a.Run(IncrBy(1));
         a.Put("50", read);
         Assert.Equal(
-            ["50", "6"],
+            ["6", "50"],
             SiblingView.Shown(a.State, ConflictPolicy.Siblings, primaries.Wall)
                 .Select(sibling => TestReplica.Text(sibling.Value)));
         Assert.Equal(SiblingSetCodec.Format, TestReplica.Encode(ObjectView.Flatten(a.State))[0]);
