@@ -32,10 +32,6 @@ internal sealed class MoveLanes(KeyValueGateway gateway)
     private readonly Lock _lock = new();
     private readonly Dictionary<BucketKey, Lane> _lanes = [];
 
-    /// <summary>Whether a command takes something from its first key and puts it into its second.</summary>
-    public static bool IsMove(Invocation command) =>
-        command.Name is "LMOVE" or "BLMOVE" or "RPOPLPUSH" or "BRPOPLPUSH" or "SMOVE" or "RENAME" or "RENAMENX";
-
     /// <summary>
     /// Whether a move of colocated keys needs a log. A strong bucket has one already. Without terms, either every primary takes
     /// part in each write, or the bucket's quorum allows two leaders, which a log cannot make up for.

@@ -88,8 +88,8 @@ internal sealed class MultiKeyRunner(KeyValueGateway gateway, Func<Ring> ring, K
     public bool MovesThroughLog(BucketDefinition bucket, ParsedCommand command, Invocation invocation)
     {
         var moves = command is Transaction transaction
-            ? transaction.Commands.Any(static step => MoveLanes.IsMove(step.Invocation))
-            : MoveLanes.IsMove(invocation);
+            ? transaction.Commands.Any(static step => step.Invocation.IsMove)
+            : invocation.IsMove;
         return moves && MoveLanes.IsNeeded(ring(), bucket, FirstKeyOf(bucket, command, invocation));
     }
 

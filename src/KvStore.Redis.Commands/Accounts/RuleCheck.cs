@@ -69,6 +69,7 @@ internal static class RuleCheck
         SeenPop.Next or SeenPop.Condition => ["LRANGE", "ZRANGE"],
         ReadMark.Name => ["EXISTS"],
         CheckedIncrement.Name => ["INCRBY"],
+        BoundedIncrement.CheckedName => ["INCREX"],
         RenewIf.Name => ["PEXPIRE"],
         // In this form, the caller supplies the function's source.
         "FCALL" => [name, "EVAL"],

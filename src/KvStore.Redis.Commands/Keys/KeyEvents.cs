@@ -83,7 +83,7 @@ internal sealed class KeyEvents
             Add(ClassOf(name, after.Exists ? after.Type : before.Type), name, key);
         if (name == "set" && _command.Name != "MSETEX" && HasNewExpiry(key)) Add(Generic, "expire", key);
         if (_command.Name is "HSETEX" or "HGETEX") OnFieldOptions(key);
-        else if (_command.Name == "INCREX" && after.Exists) OnIncrementOptions(key);
+        else if (_command.Name is "INCREX" or BoundedIncrement.CheckedName && after.Exists) OnIncrementOptions(key);
         else if (_command.Name is "COPY" or "RESTORE") OnReplaced(key);
         if (before.Exists && !after.Exists) Add(Generic, "del", key);
     }
@@ -147,7 +147,7 @@ internal sealed class KeyEvents
         "BITFIELD" => "setbit",
         "PFMERGE" => "pfadd",
         "PFCOUNT" or "HGETEX" => null,
-        "INCREX" => HasOption("BYFLOAT") ? "incrbyfloat" : "incrby",
+        "INCREX" or BoundedIncrement.CheckedName => HasOption("BYFLOAT") ? "incrbyfloat" : "incrby",
         "LPUSHX" or "RPUSHX" => _command.Name[..^1].ToLowerInvariant(),
         "HEXPIRE" or "HPEXPIRE" or "HEXPIREAT" or "HPEXPIREAT" => "hexpire",
         "SORT" => "sortstore",

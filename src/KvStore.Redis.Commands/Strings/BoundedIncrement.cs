@@ -9,16 +9,24 @@ namespace KvStore.Redis.Commands.Strings;
 /// </summary>
 internal sealed class BoundedIncrement
 {
+    /// <summary>
+    /// INCREX for the .NET client. Its ENX gives an expiry only to a new key, and it refuses to discard a sibling as
+    /// <see cref="CheckedIncrement"/> does.
+    /// </summary>
+    public const string CheckedName = "KV.INCREX";
+
     private const string Crossed = "LBOUND can't be greater than UBOUND";
 
     private readonly long _amount = 1, _lower = long.MinValue, _upper = long.MaxValue;
     private readonly LongDouble _lowerFraction = LongDouble.Largest.Negated(), _upperFraction = LongDouble.Largest;
     private readonly LongDouble? _fraction;
-    private readonly bool _saturates, _persists, _keepsExpiry;
+    private readonly bool _saturates, _persists, _keepsExpiry, _isChecked;
     private readonly Expiry? _expiry;
 
     public BoundedIncrement(Arguments arguments)
     {
+        _isChecked = arguments.Name == CheckedName;
+
         // The indexes of the numbers, or 0. The type of the bounds depends on an option that may follow them.
         var amount = 0;
         var lower = 0;
@@ -57,10 +65,12 @@ internal sealed class BoundedIncrement
 
     public Decision Run(KeyValue current, CommandContext at)
     {
+        if (_isChecked && current.HasHiddenValue) return Decision.Only(CheckedIncrement.HiddenValue);
         var expiresAt = _persists ? 0 : current.ExpiresAt;
         if (_expiry is { } expiry && !expiry.TryAt(at.Now, out expiresAt))
             return Decision.Only(CommandErrors.ExpireTime("INCREX"));
-        if (_keepsExpiry && current.ExpiresAt != 0) expiresAt = current.ExpiresAt;
+        var hasExpiryToKeep = _isChecked ? current.Exists : current.ExpiresAt != 0;
+        if (_keepsExpiry && hasExpiryToKeep) expiresAt = current.ExpiresAt;
         var (put, reply) = _fraction is { } fraction ? AddFraction(current, fraction, at.Work) : AddInteger(current);
         if (put is null) return Decision.Only(reply);
         return expiresAt != 0 && expiresAt <= at.ExpiryTime

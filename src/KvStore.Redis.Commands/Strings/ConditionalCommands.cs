@@ -16,6 +16,9 @@ internal static class ConditionalCommands
         Values.OnKey("INCREX", -2, Stores | Fast | NeedsMajority,
             "Increments within bounds, and changes the expiry. [BYINT, BYFLOAT] [LBOUND] [UBOUND] [SATURATE] [ENX]",
             arguments => new BoundedIncrement(arguments).Run),
+        CommandTableEntry.Internal(
+            BoundedIncrement.CheckedName, -2, KeyPositions.One,
+            arguments => Values.CommandOf(Stores, new BoundedIncrement(arguments).Run)),
         AnyType.OnKeys("MSETEX", -4, KeyPositions.None, Stores | Available,
             "Sets several values atomically, with one expiry. [NX, XX]",
             SetAll, KeysOfPairs) with

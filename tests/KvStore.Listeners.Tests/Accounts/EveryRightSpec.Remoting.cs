@@ -196,9 +196,12 @@ public sealed partial class EveryRightSpec
             var restored = new RestoreBatch([new RestoredKey(key.Key, [new RestoredValue(Value, 0)], Version: 0)], true);
             var set = InvocationCodec.Encode(Transaction.Of([], [new Invocation("SET", [key.Key.Memory, Value])]));
             byte[] spanning = [InvocationFormat.Spanning, .. set.Span];
+            var append = InvocationCodec.Encode(Transaction.Of([], [new Invocation("APPEND", [key.Key.Memory, Value])]));
+            byte[] spanningAppend = [InvocationFormat.Spanning, .. append.Span];
             return
             [
                 (Run(key with { Key = Key.Of("own") }, spanning), write),
+                (Run(key with { Key = Key.Of("own") }, spanningAppend), write), (Command(key, "KV.INCREX", name), write),
                 (new Get(Next, key, Budget), read), (new Put(Next, key, Value, Budget), write),
                 (new Put(Next, key, Value: null, Budget), write), (Command(key, "GET", name), read),
                 (Command(key, "INCR", name), write), (Command(key, "INCR", "own"), write),

@@ -1,5 +1,6 @@
 using System.Buffers;
 using Akka.Actor;
+using KvStore.Core.Buckets;
 using KvStore.Core.Calls;
 using KvStore.Core.Identity;
 using KvStore.Core.Transactions;
@@ -8,6 +9,7 @@ using KvStore.Node.Calls;
 using KvStore.Node.Routing;
 using KvStore.Node.Transactions;
 using KvStore.Redis.Commands;
+using KvStore.Redis.Commands.Accounts;
 using KvStore.Redis.Commands.Codecs;
 using KvStore.Redis.Commands.Transactions;
 using KvStore.Wire;
@@ -15,7 +17,8 @@ using KvStore.Wire;
 namespace KvStore.Node.Coordinator;
 
 /// <summary>
-/// A .NET client's transaction on keys that are not colocated, and the handler of its outcome. It receives one message.
+/// A .NET client's transaction that moves an element or has keys that are not colocated, and the handler of its outcome. It
+/// receives one message.
 /// <para>Invariant: a repeated request does not run, because no node remembers the first.</para>
 /// </summary>
 internal sealed class ClientTransaction(RequestId id, SplitTransaction split, IActorRef client) : IReplyHandler
@@ -34,9 +37,11 @@ internal sealed class ClientTransaction(RequestId id, SplitTransaction split, IA
         else if (request.StartBy < context.Alarms.Now) client.Tell(RoutedReplies.NoQuorum(request, RequestResult.NotDone));
         else if (!ReceivedCommand.TryRead(plain, context.Alarms.Now, out var received, out var error))
             envelope.Refuse(error);
-        else if (received.Command is not Transaction { Keys.Count: > 0 } transaction
-            || transaction.Commands.Any(step => step.Invocation.Name is not ("SET" or "DEL")))
-            envelope.Refuse("The transaction is empty, or has more than SET and DEL. Nothing was done.");
+        else if (received.Command is not Transaction { Keys.Count: > 0, HasInvalidStep: false } transaction)
+            envelope.Refuse("The transaction is empty, or has an invalid command. Nothing was done.");
+        else if (transaction.Commands.FirstOrDefault(step => !RunsInOnePart(step, bucket)).Invocation.Name is { } name)
+            envelope.Refuse(
+                $"{name} can run only if all keys of its request are colocated. Nothing was done. Give them the same {{tag}}.");
         else
         {
             var divided = transaction.Split(key => ring.PartitionOf(bucket.TokenOf(Key.Create(key))));
@@ -63,6 +68,15 @@ internal sealed class ClientTransaction(RequestId id, SplitTransaction split, IA
         client.Tell(result, ActorRefs.NoSender);
     }
 
+    /// <summary>Only a Redis port can bring together the keys of a command that combines them, or that finds them late.</summary>
+    private static bool RunsInOnePart((Invocation Invocation, ParsedCommand Command) step, BucketDefinition bucket)
+    {
+        var name = step.Invocation.Name;
+        if (RestrictedCommand.AppliesTo(name) || CommandTable.Find(name)!.Has(CommandFlags.Internal)) return false;
+        return step.Command is not MultiKeyCommand combining
+            || combining.Keys.All(key => bucket.KeepsTogether(Key.Create(combining.Keys[0]), Key.Create(key)));
+    }
+
     private static ClientProtocol.CommandDone Failed(RequestId request, RequestResult result, CommandFailure reason) =>
         new(request, result, reason, default);
 
@@ -72,6 +86,8 @@ internal sealed class ClientTransaction(RequestId id, SplitTransaction split, IA
     /// <summary>An empty answer tells the client that the replies were lost.</summary>
     private ReadOnlyMemory<byte> Gather(TransactionOutcome.Done done)
     {
+        // A larger answer would not fit into a frame.
+        if (done.Replies.Sum(static bytes => (long)bytes.Length) > CommandLimits.MaxAtomicBytes) return default;
         var replies = new List<Reply.List>();
         var answer = new ArrayBufferWriter<byte>();
         foreach (var bytes in done.Replies)
