@@ -2,7 +2,10 @@ using System.Diagnostics.CodeAnalysis;
 using KvStore.Client.Requests;
 using KvStore.Client.Typed;
 using KvStore.Core.Identity;
+using KvStore.Core.Placement;
+using KvStore.Redis.Commands;
 using KvStore.Redis.Commands.Calls;
+using KvStore.Redis.Commands.Transactions;
 using KvStore.Transport;
 using static KvStore.Client.Requests.CheckedArguments;
 
@@ -12,11 +15,10 @@ namespace KvStore.Client;
 [SuppressMessage("ApiDesign", "RS0026", Justification = "The overloads differ in a required parameter.")]
 public sealed class Bucket<T> : IBucket<T>
 {
-    private static readonly TimeSpan LongestPause = TimeSpan.FromMilliseconds(100);
-
     private readonly KvClient _client;
-    private readonly TypedKeys<T> _keys;
-    private readonly TimeSpan _conflictTimeout;
+    private readonly BucketKeys _keys;
+    private readonly TypedKeys<T> _values;
+    private readonly BucketOptions<T> _options;
 
     internal Bucket(KvClient client, BucketName name, BucketOptions<T> options)
     {
@@ -24,12 +26,13 @@ public sealed class Bucket<T> : IBucket<T>
             throw new ArgumentException(
                 "TimeToLive must be above zero, and ConflictTimeout must not be negative.", nameof(options));
         _client = client;
-        _keys = new TypedKeys<T>(client, name, options);
-        _conflictTimeout = options.ConflictTimeout;
+        _keys = new BucketKeys(client, name);
+        _values = new TypedKeys<T>(_keys, options);
+        _options = options;
     }
 
     /// <inheritdoc/>
-    public string Name => _keys.Bucket.Value;
+    public string Name => _keys.Name.Value;
 
     /// <inheritdoc/>
     public Task<T?> GetAsync(string key, CancellationToken cancellationToken = default) =>
@@ -39,8 +42,8 @@ public sealed class Bucket<T> : IBucket<T>
     public Task<(bool Found, T? Value)> TryGetAsync(string key, CancellationToken cancellationToken = default) =>
         CallerContext.Without(async () =>
         {
-            var (value, state) = await _keys.Read(KeyOf(key), repairs: false, cancellationToken);
-            return (state.Exists, value);
+            var (value, stored) = await _values.Read(KeyOf(key), cancellationToken);
+            return (stored.State.Exists, value);
         });
 
     /// <inheritdoc/>
@@ -56,9 +59,9 @@ public sealed class Bucket<T> : IBucket<T>
         {
             // Otherwise each read of a missing bucket would ask a node for the ring.
             await _keys.Definition(cancellationToken);
-            var reads = await Task.WhenAll(names.Select(name => _keys.Read(name.Key, repairs: false, cancellationToken)));
+            var reads = await Task.WhenAll(names.Select(name => _values.Read(name.Key, cancellationToken)));
             return names.Zip(reads)
-                .Where(pair => pair.Second.State.Exists)
+                .Where(pair => pair.Second.Stored.State.Exists)
                 .ToDictionary(pair => pair.First.Text, pair => pair.Second.Value!);
         }
     }
@@ -71,13 +74,65 @@ public sealed class Bucket<T> : IBucket<T>
     public Task SetAsync(string key, T value, KeyExpiry expiry, CancellationToken cancellationToken = default)
     {
         KeyExpiry.Check(expiry);
-        return CallerContext.Without(
-            () => _keys.Write(KeyOf(key), new TypedWrite(_keys.Serialize(value), expiry), cancellationToken));
+        return CallerContext.Without(() => Write(KeyOf(key), _values.WriteOf(value, expiry), cancellationToken));
+    }
+
+    /// <inheritdoc/>
+    public Task<Versioned<T>> ReadAsync(string key, CancellationToken cancellationToken = default)
+    {
+        RequireMerge();
+        var name = KeyOf(key);
+        return CallerContext.Without(async () =>
+        {
+            var (value, stored) = await _values.Read(name, cancellationToken);
+            return new Versioned<T>
+            {
+                Found = stored.State.Exists,
+                Value = value,
+                Context = stored.Context,
+                ExpiresAt = KeyDescription.ExpiryOf(stored.ExpiresAt),
+            };
+        });
+    }
+
+    /// <inheritdoc/>
+    public Task WriteAsync(
+        string key, T value, CausalToken context, KeyExpiry expiry = default, CancellationToken cancellationToken = default)
+    {
+        RequireMerge();
+        KeyExpiry.Check(expiry);
+        if (expiry.IsKept)
+            throw new ArgumentException(
+                "Each sibling has its own expiry, so none can be kept. Nothing was written. Pass the ExpiresAt of the read.",
+                nameof(expiry));
+        var name = KeyOf(key);
+        var bytes = _values.Serialize(value);
+        var life = expiry.ExpiresAt is null ? expiry.TimeToLive ?? _options.TimeToLive : null;
+        return CallerContext.Without(async () =>
+        {
+            await _values.CheckMerge(cancellationToken);
+            var expiresAt = expiry.ExpiresAt ?? await _client.GetTimeAsync(cancellationToken) + life;
+            var options = new PutOptions { Bucket = _keys.Name, ExpiresAt = expiresAt, TimeToLive = life };
+            (await _client.PutAsync(name, bytes, context, options, cancellationToken)).EnsureDone();
+        });
+    }
+
+    /// <inheritdoc/>
+    public Task<IncrementOutcome> IncrementAsync(
+        string key, long amount = 1, IncrementOptions? options = null, CancellationToken cancellationToken = default)
+    {
+        var name = KeyOf(key);
+        var command = TypedIncrement.CommandOf(name, amount, options, _options);
+        return CallerContext.Without(async () =>
+        {
+            await _values.CheckMerge(cancellationToken);
+            return TypedIncrement.OutcomeOf(await _keys.Run(name, command, cancellationToken), amount);
+        });
     }
 
     /// <inheritdoc/>
     public Task<bool> DeleteAsync(string key, CancellationToken cancellationToken = default) => CallerContext.Without(
-        async () => ObjectCalls.Number(await _keys.Write(KeyOf(key), new TypedWrite(Value: null), cancellationToken)) > 0);
+        async () => ObjectCalls.Number(await Write(KeyOf(key), new TypedWrite(Value: null), cancellationToken)) > 0);
 
     /// <inheritdoc/>
     public Task<T> UpdateAsync(string key, Func<T?, T> update, CancellationToken cancellationToken = default) =>
@@ -94,10 +149,10 @@ public sealed class Bucket<T> : IBucket<T>
             await Transact(Update, cancellationToken);
             return value;
 
-            async Task Update(BucketTransaction<T> transaction)
+            async Task Update(KvTransaction transaction)
             {
-                value = update(await transaction.GetAsync(key));
-                transaction.PutSerialized(key, _keys.Serialize(value, nameof(update)), expiry);
+                value = update(await transaction.GetAsync(key, _options));
+                transaction.Write(key, _values.WriteOf(value, expiry, nameof(update)));
             }
         });
     }
@@ -106,38 +161,62 @@ public sealed class Bucket<T> : IBucket<T>
     public Task TransactAsync(Func<IBucketTransaction<T>, Task> body, CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(body);
-        return CallerContext.Without(() => Transact(body, cancellationToken));
+        return CallerContext.Without(
+            () => Transact(transaction => body(new BucketTransaction<T>(transaction, _options)), cancellationToken));
     }
 
     /// <inheritdoc/>
     public IAsyncEnumerable<string> ListKeysAsync(string prefix = "", CancellationToken cancellationToken = default)
     {
-        var start = BytesOf(prefix);
-        return new ContextFreeEnumerable<string>(
-            _keys.List(cancellationToken).Where(key => key.Span.StartsWith(start)).Select(_keys.TextOf));
+        var listing = new PrefixListing(_keys, BytesOf(prefix));
+        return new ContextFreeEnumerable<string>(listing.After(after: null, cancellationToken).Select(listing.TextOf));
+    }
+
+    /// <inheritdoc/>
+    public Task<BucketPage<T>> ListAsync(ListOptions? options = null, CancellationToken cancellationToken = default)
+    {
+        options ??= new ListOptions();
+        if (options.Limit is < 1 or > KvClient.MaxBatch)
+            throw new ArgumentException($"Limit must be 1 to {KvClient.MaxBatch}. Nothing was sent.", nameof(options));
+        Token? after = options.Cursor is null ? null
+            : PrefixListing.TryParseCursor(options.Cursor, out var last) ? last
+            : throw new ArgumentException("Cursor is not that of an earlier page. Nothing was sent.", nameof(options));
+        var listing = new PrefixListing(_keys, BytesOf(options.Prefix, nameof(options)));
+        return CallerContext.Without(async () =>
+        {
+            var (keys, cursor) = await listing.Page(after, options.Limit, cancellationToken);
+            var page = new BucketPage<T> { Keys = keys.ConvertAll(listing.TextOf), Cursor = cursor };
+            return options.IncludesValues ? page with { Values = await GetManyAsync(page.Keys, cancellationToken) } : page;
+        });
     }
 
     /// <inheritdoc/>
     public IAsyncEnumerable<KeyChange> WatchAsync(string key, CancellationToken cancellationToken = default) =>
-        _client.WatchAsync(KeyOf(key), _keys.Bucket, cancellationToken);
+        _client.WatchAsync(KeyOf(key), _keys.Name, cancellationToken);
 
     /// <inheritdoc/>
     public IAsyncEnumerable<KeyChange> WatchPrefixAsync(string prefix = "", CancellationToken cancellationToken = default) =>
-        _client.WatchPrefixAsync(BytesOf(prefix), _keys.Bucket, cancellationToken);
+        _client.WatchPrefixAsync(BytesOf(prefix), _keys.Name, cancellationToken);
 
-    private async Task Transact(Func<BucketTransaction<T>, Task> body, CancellationToken cancelled)
+    /// <summary>Otherwise a read would show only the later of two edits, and its context would cover both.</summary>
+    private void RequireMerge()
     {
-        var deadline = _client.Now + _conflictTimeout;
-        var pause = TimeSpan.Zero;
-        while (!await new BucketTransaction<T>(_keys, repairs: pause > TimeSpan.Zero, cancelled).Run(body))
-        {
-            if (_client.Now >= deadline)
-                throw ResultExtensions.Failure(
-                    WriteStatus.Mismatch,
-                    $"Other writers kept changing the keys for {_conflictTimeout.TotalSeconds:0.###} s. Nothing was changed. "
-                    + "Try again, or raise BucketOptions.ConflictTimeout.");
-            pause = pause >= LongestPause ? LongestPause : pause * 2 + TimeSpan.FromMilliseconds(2);
-            await _client.Pause(pause, cancelled);
-        }
+        if (_options.Merge is null)
+            throw new InvalidOperationException(
+                "ReadAsync and WriteAsync need BucketOptions.Merge, to combine concurrent edits. Nothing was sent. "
+                + "Set it, or use UpdateAsync.");
+    }
+
+    private async Task<Reply> Write(Key key, TypedWrite write, CancellationToken cancelled)
+    {
+        await _values.CheckMerge(cancelled);
+        var commands = write.CommandsFor(key);
+        return await _keys.Run(key, commands is [var only] ? only : Transaction.Of([], commands), cancelled);
+    }
+
+    private async Task Transact(Func<KvTransaction, Task> body, CancellationToken cancelled)
+    {
+        await _values.CheckMerge(cancelled);
+        await KvTransaction.Repeat(_keys, body, _options.ConflictTimeout, cancelled);
     }
 }

@@ -4,14 +4,16 @@ namespace KvStore.Client;
 /// <typeparam name="T">The type of the values.</typeparam>
 public sealed record BucketOptions<T>
 {
+    internal static readonly BucketOptions<T> Default = new();
+
     /// <summary>
     /// The serializer. By default, strings are stored as UTF-8, byte arrays as they are, and other types as JSON.
     /// </summary>
     public IValueSerializer<T>? Serializer { get; init; }
 
     /// <summary>
-    /// Combines two concurrent values of a key, which only a bucket with the policy <c>siblings</c> keeps. It receives the
-    /// earlier one first. By default, the later one wins.
+    /// Combines two concurrent values of a key, and receives the earlier one first. By default, the later one wins. Only a
+    /// bucket with the policy <c>siblings</c> keeps such values, so with any other, the handle's calls throw.
     /// </summary>
     public Func<T, T, T>? Merge { get; init; }
 

@@ -54,6 +54,38 @@ public interface IBucket<T>
     Task SetAsync(string key, T value, KeyExpiry expiry, CancellationToken cancellationToken = default) =>
         throw NotImplementedMember.Of(this, "SetAsync with an expiry");
 
+    /// <summary>Reads a value in order to change it with <see cref="WriteAsync"/>.</summary>
+    /// <exception cref="InvalidOperationException">The handle has no <see cref="BucketOptions{T}.Merge"/>.</exception>
+    Task<Versioned<T>> ReadAsync(string key, CancellationToken cancellationToken = default) =>
+        throw NotImplementedMember.Of(this);
+
+    /// <summary>
+    /// Replaces exactly what a read has returned. A value that another client has written since stays as a sibling, and later
+    /// reads merge the two. It needs no majority, so it works on both sides of a network partition.
+    /// </summary>
+    /// <param name="key">The key.</param>
+    /// <param name="value">The value.</param>
+    /// <param name="context">The <see cref="Versioned{T}.Context"/> of the read.</param>
+    /// <param name="expiry">A <see cref="TimeSpan"/> or a <see cref="DateTimeOffset"/>.</param>
+    /// <param name="cancellationToken">Cancels the wait.</param>
+    /// <exception cref="InvalidOperationException">The handle has no <see cref="BucketOptions{T}.Merge"/>.</exception>
+    Task WriteAsync(
+        string key, T value, CausalToken context, KeyExpiry expiry = default, CancellationToken cancellationToken = default) =>
+        throw NotImplementedMember.Of(this);
+
+    /// <summary>
+    /// Adds to an integer unless the result would be out of bounds, atomically and in one request. A missing key counts as 0.
+    /// </summary>
+    /// <param name="key">The key.</param>
+    /// <param name="amount">The amount to add; may be negative.</param>
+    /// <param name="options">The bounds, and the expiry of a new key; null for none.</param>
+    /// <param name="cancellationToken">Cancels the wait.</param>
+    /// <exception cref="NotSupportedException"><typeparamref name="T"/> is neither <c>int</c> nor <c>long</c>, or the handle
+    /// has a serializer of its own.</exception>
+    Task<IncrementOutcome> IncrementAsync(
+        string key, long amount = 1, IncrementOptions? options = null, CancellationToken cancellationToken = default) =>
+        throw NotImplementedMember.Of(this);
+
     /// <summary>Deletes a key. Returns whether it existed.</summary>
     Task<bool> DeleteAsync(string key, CancellationToken cancellationToken = default);
 
@@ -84,11 +116,16 @@ public interface IBucket<T>
     Task TransactAsync(Func<IBucketTransaction<T>, Task> body, CancellationToken cancellationToken = default);
 
     /// <summary>
-    /// Enumerates the keys in no particular order. It reads the names of all keys of the bucket, whatever the prefix. A key that
-    /// exists throughout is returned exactly once, and one that was just deleted may be returned too.
+    /// Enumerates the keys in no particular order. It reads the names of all keys of the bucket, unless the prefix has a whole
+    /// hash tag. A key that exists throughout is returned exactly once, and one that was just deleted may be returned too.
     /// </summary>
     /// <exception cref="KvException">A key with the prefix is not UTF-8 text, or the keys could not be read.</exception>
     IAsyncEnumerable<string> ListKeysAsync(string prefix = "", CancellationToken cancellationToken = default);
+
+    /// <summary>Returns one page of what <see cref="ListKeysAsync"/> enumerates, optionally with the values.</summary>
+    /// <exception cref="KvException">A key is not UTF-8 text, a value has another type, or a read has failed.</exception>
+    Task<BucketPage<T>> ListAsync(ListOptions? options = null, CancellationToken cancellationToken = default) =>
+        throw NotImplementedMember.Of(this);
 
     /// <summary>
     /// Reports the changes of a key until the enumeration is canceled. The first event is <see cref="KeyChangeKind.LookAgain"/>.

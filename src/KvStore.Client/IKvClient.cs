@@ -23,6 +23,40 @@ public partial interface IKvClient
     Task EnsureBucketAsync(
         string name, BucketPolicy policy = BucketPolicy.Siblings, CancellationToken cancellationToken = default);
 
+    /// <summary>Like <see cref="EnsureBucketAsync"/>, with the policy <c>strong</c>.</summary>
+    Task EnsureStrongBucketAsync(string name, CancellationToken cancellationToken = default) =>
+        EnsureBucketAsync(name, BucketPolicy.Strong, cancellationToken);
+
+    /// <summary>
+    /// Reads and writes keys of one bucket atomically. They may hold values of any types, and collections. It is faster if they
+    /// share a hash tag.
+    /// </summary>
+    /// <param name="bucket">The bucket's name.</param>
+    /// <param name="body">Runs again, for up to 30 s, if a key that it has read has changed meanwhile. If it throws, nothing is
+    /// written.</param>
+    /// <param name="cancellationToken">Cancels the wait. The transaction may still be committed.</param>
+    /// <exception cref="KvException">A request has failed.</exception>
+    Task TransactAsync(string bucket, Func<IKvTransaction, Task> body, CancellationToken cancellationToken = default) =>
+        throw NotImplementedMember.Of(this);
+
+    /// <summary>Runs a Redis command on keys, such as <c>XADD</c> or <c>EVAL</c>.</summary>
+    /// <param name="bucket">The bucket's name.</param>
+    /// <param name="command">The command's name, in any letter case.</param>
+    /// <param name="arguments">Its arguments: strings, bytes or numbers.</param>
+    /// <exception cref="ArgumentException">The command is invalid, names no key, or would block. Nothing was sent.</exception>
+    /// <exception cref="KvException">The request has failed, or the reply is an error.</exception>
+    Task<KvReply> ExecuteAsync(string bucket, string command, params KvValue[] arguments) =>
+        ExecuteAsync(bucket, command, arguments, CancellationToken.None);
+
+    /// <inheritdoc cref="ExecuteAsync(string, string, KvValue[])"/>
+    /// <param name="bucket">The bucket's name.</param>
+    /// <param name="command">The command's name, in any letter case.</param>
+    /// <param name="arguments">Its arguments: strings, bytes or numbers.</param>
+    /// <param name="cancellationToken">Cancels the wait. The command may still run.</param>
+    Task<KvReply> ExecuteAsync(
+        string bucket, string command, IEnumerable<KvValue> arguments, CancellationToken cancellationToken) =>
+        throw NotImplementedMember.Of(this);
+
     /// <summary>Waits for a lock, and holds it until the result is disposed.</summary>
     /// <param name="name">The lock's name, which is a key in <see cref="LockOptions.Bucket"/>.</param>
     /// <param name="options">The lock's options; null for the defaults.</param>

@@ -28,6 +28,8 @@ public sealed partial class KvClient
 
     internal Task<WriteResult> Send(WriteCall call, CancellationToken cancelled) => Ask<WriteResult>(call, cancelled);
 
+    internal Task<CommandOutcome> Send(CommandCall call, CancellationToken cancelled) => Ask<CommandOutcome>(call, cancelled);
+
     /// <summary>
     /// Runs a request on sorted rows, which must be safe to repeat. Its reply is in <see cref="CommandOutcome.Raw"/>.
     /// </summary>

@@ -175,15 +175,7 @@ public sealed partial class KvClient
         });
     }
 
-    /// <summary>Runs a transaction whose keys are not colocated. </summary>
-    internal Task<CommandOutcome> InvokeSpanning(BucketKey first, Invocation transaction, CancellationToken cancelled)
-    {
-        CheckSize(transaction);
-        byte[] bytes = [InvocationFormat.Spanning, .. InvocationCodec.Encode(transaction).Span];
-        return Ask<CommandOutcome>(new CommandCall(first, bytes, _options.RequestTimeout) { Name = transaction.Name }, cancelled);
-    }
-
-    private static void CheckSize(Invocation invocation)
+    internal static void CheckSize(Invocation invocation)
     {
         if (invocation.Arguments.Count > CommandLimits.MaxArguments
             || invocation.Arguments.Sum(part => part.Length + 4L) > CommandLimits.MaxAtomicBytes)
@@ -220,9 +212,7 @@ public sealed partial class KvClient
         });
     }
 
-    /// <summary>Builds a description, clamping an expiry that exceeds the range of <c>DateTimeOffset</c>.</summary>
     private static KeyDescription? DescriptionOf(Reply answer) => MemberPage.Read(answer) is { } page
-        ? new KeyDescription(page.Type, page.Size, page.ExpiresAt == 0 ? null
-            : DateTimeOffset.FromUnixTimeMilliseconds(Math.Min(page.ExpiresAt, DateTimeOffset.MaxValue.ToUnixTimeMilliseconds())))
+        ? new KeyDescription(page.Type, page.Size, KeyDescription.ExpiryOf(page.ExpiresAt))
         : null;
 }

@@ -2,6 +2,7 @@ using Akka.Actor;
 using KvStore.Client.Connection;
 using KvStore.Client.Locking;
 using KvStore.Client.Requests;
+using KvStore.Client.Typed;
 using KvStore.Core.Buckets;
 using KvStore.Core.Causality;
 using KvStore.Core.Identity;
@@ -23,7 +24,7 @@ public sealed partial class KvClient : IKvClient
 
     /// <inheritdoc cref="IKvClient.Bucket"/>
     public Bucket<T> Bucket<T>(string name = "default", BucketOptions<T>? options = null) =>
-        new(this, BucketOf(name), options ?? new BucketOptions<T>());
+        new(this, BucketOf(name), options ?? BucketOptions<T>.Default);
 
     IBucket<T> IKvClient.Bucket<T>(string name, BucketOptions<T>? options) => Bucket(name, options);
 
@@ -38,6 +39,32 @@ public sealed partial class KvClient : IKvClient
             await RequireRing(isFresh: true, cancellationToken);
             await EnsureBucket(bucket, policy, cancellationToken);
         });
+    }
+
+    /// <inheritdoc/>
+    public Task EnsureStrongBucketAsync(string name, CancellationToken cancellationToken = default) =>
+        EnsureBucketAsync(name, BucketPolicy.Strong, cancellationToken);
+
+    /// <inheritdoc/>
+    public Task TransactAsync(string bucket, Func<IKvTransaction, Task> body, CancellationToken cancellationToken = default)
+    {
+        ArgumentNullException.ThrowIfNull(body);
+        var keys = new BucketKeys(this, BucketOf(bucket));
+        var conflictTimeout = BucketOptions<byte[]>.Default.ConflictTimeout;
+        return CallerContext.Without(() => KvTransaction.Repeat(keys, body, conflictTimeout, cancellationToken));
+    }
+
+    /// <inheritdoc/>
+    public Task<KvReply> ExecuteAsync(string bucket, string command, params KvValue[] arguments) =>
+        ExecuteAsync(bucket, command, arguments, CancellationToken.None);
+
+    /// <inheritdoc/>
+    public Task<KvReply> ExecuteAsync(
+        string bucket, string command, IEnumerable<KvValue> arguments, CancellationToken cancellationToken)
+    {
+        var keys = new BucketKeys(this, BucketOf(bucket));
+        var parsed = RedisCommand.Parse(command, arguments);
+        return CallerContext.Without(async () => KvReply.Of(await keys.Execute(parsed, cancellationToken)));
     }
 
     /// <inheritdoc/>
@@ -138,6 +165,7 @@ public sealed partial class KvClient : IKvClient
         if (bucket.Policy != policy)
             throw ResultExtensions.Failure(
                 WriteStatus.Mismatch,
-                $"Bucket '{name}' exists with the policy {bucket.Policy}, not {policy}. Nothing was changed. Use another name.");
+                $"Bucket '{name}' exists with the policy {bucket.Policy}, not {policy}. Nothing was changed. "
+                + $"Pass BucketPolicy.{bucket.Policy} to use it, or choose another name.");
     }
 }

@@ -37,7 +37,9 @@ public sealed partial class KvClient
         var (name, timeout) = TermsOf(key, options);
         if (options?.ExpiresAt is not null)
             throw new ArgumentException(
-                "An increment keeps the key's expiry. Nothing was sent. Leave out ExpiresAt.", nameof(options));
+                "An increment keeps the key's expiry. Nothing was sent. Leave out ExpiresAt, or give a new key an expiry with "
+                + "Bucket<long>().IncrementAsync and IncrementOptions.ExpiryIfNew.",
+                nameof(options));
         return CallerContext.Without(async () =>
         {
             var increment = CheckedIncrement.Of(key.Span.ToArray(), amount, _ring.Value?.Level ?? 0);

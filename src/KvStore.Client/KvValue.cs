@@ -3,11 +3,13 @@ using System.Text.Json.Serialization;
 using KvStore.Client.Json;
 using KvStore.Client.Requests;
 using KvStore.Redis.Commands;
+using KvStore.Redis.Commands.Calls;
 
 namespace KvStore.Client;
 
 /// <summary>
-/// A field, value, element or member, as arbitrary bytes. A string converts to it as UTF-8. Equality compares the bytes.
+/// A field, value, element or member, as arbitrary bytes. A string converts to it as UTF-8, and a number as text. Equality
+/// compares the bytes.
 /// </summary>
 /// <param name="bytes">The bytes, which are not copied.</param>
 [method: JsonConstructor, Newtonsoft.Json.JsonConstructor]
@@ -22,6 +24,12 @@ public readonly struct KvValue(ReadOnlyMemory<byte> bytes) : IEquatable<KvValue>
 
     /// <summary>Encodes a string as UTF-8.</summary>
     public static implicit operator KvValue(string text) => new(CheckedArguments.BytesOf(text));
+
+    /// <summary>Encodes an integer as its digits.</summary>
+    public static implicit operator KvValue(long number) => new(ArgumentParser.OfInteger(number));
+
+    /// <summary>Encodes a number as the shortest text that is read back as the same number.</summary>
+    public static implicit operator KvValue(double number) => new(ObjectCalls.Word(number));
 
     /// <summary>Wraps the bytes without copying them.</summary>
     public static implicit operator KvValue(byte[] bytes) => new(bytes ?? throw new ArgumentNullException(nameof(bytes)));

@@ -241,7 +241,7 @@ public sealed class TypedBucketSpec(SmallCluster cluster) : SharedNodesSpec(clus
     {
         var numbers = await BucketOf<int>(policy);
         // The keys with the hash tag are in one partition, and exceed one page.
-        var together = Enumerable.Range(0, Typed.TypedKeys<int>.PageKeys + 10).Select(i => $"list:{{t}}{i}").ToList();
+        var together = Enumerable.Range(0, Typed.PrefixListing.PageKeys + 10).Select(i => $"list:{{t}}{i}").ToList();
         var spread = Enumerable.Range(0, 40).Select(i => $"list:é{i}").ToList();
         await Task.WhenAll(spread.Append("lis").Select(key => numbers.SetAsync(key, 1)));
         await Task.WhenAll(together.Chunk(500).Select(chunk => numbers.TransactAsync(keys =>

@@ -71,7 +71,7 @@ internal sealed class ClientTelemetry(ILogger logger, ITimeProvider clock, Addre
     {
         "SET" => "put",
         "DEL" => "delete",
-        "INCRBY" or CheckedIncrement.Name => "increment",
+        "INCRBY" or CheckedIncrement.Name or BoundedIncrement.CheckedName => "increment",
         "PEXPIRE" or RenewIf.Name => "expire",
         "KV.MEMBERS" => "read_members",
         Transaction.Name => "transaction",

@@ -11,6 +11,9 @@ internal sealed record CommandOutcome(WriteStatus Status, string Problem, int At
 {
     public static readonly CommandOutcome Busy = new(WriteStatus.NotDone, WriteResults.Busy().Problem);
 
+    public static readonly CommandOutcome LostReply =
+        new(WriteStatus.Unknown, "The command has run, but its reply was lost. Read the key to find out.");
+
     /// <summary>The command's reply, if it is done.</summary>
     public Reply Answer { get; init; } = Reply.None;
 
@@ -34,10 +37,9 @@ internal sealed record CommandOutcome(WriteStatus Status, string Problem, int At
         ClientProtocol.CommandDone { Result: RequestResult.Done } done =>
             (ReplyCodec.TryRead(done.Answer, out var decoded) ? decoded : null) switch
             {
-                Reply.Error { Code: ObjectCalls.WrongType } => new(WriteStatus.WrongType, ObjectCalls.OtherType, attempts),
-                Reply.Error wrong => new(WriteStatus.NotDone, $"Nothing was changed: {wrong.Text}.", attempts),
+                Reply.Error error => Of(error) with { Attempts = attempts },
                 { } answer => new(WriteStatus.Done, "", attempts) { Answer = answer },
-                _ => new(WriteStatus.Unknown, "The command has run, but its reply was lost. Read the key to find out.", attempts),
+                _ => LostReply with { Attempts = attempts },
             },
         var other when mayBeApplied =>
             new(WriteStatus.Unknown, $"{Why(other)} The change may have been applied. Read the key to find out.", attempts),
@@ -51,6 +53,11 @@ internal sealed record CommandOutcome(WriteStatus Status, string Problem, int At
             },
         var other => new(WriteStatus.NotDone, $"{Why(other)} Nothing was changed. Try again.", attempts),
     };
+
+    /// <summary>Returns the outcome of a command, other than a script, whose reply is an error.</summary>
+    public static CommandOutcome Of(Reply.Error error) => error.Code == ObjectCalls.WrongType
+        ? new(WriteStatus.WrongType, ObjectCalls.OtherType)
+        : new(WriteStatus.NotDone, $"Nothing was changed: {error.Text}.");
 
     private static string Why(IWireMessage? answer) => answer switch
     {

@@ -9,19 +9,20 @@ namespace KvStore.Client.Typed;
 /// <param name="Expiry">The expiry that the caller has given.</param>
 internal readonly record struct TypedWrite(ReadOnlyMemory<byte>? Value, KeyExpiry Expiry = default)
 {
-    /// <inheritdoc cref="TypedRead{T}.SiblingExpiry"/>
+    /// <inheritdoc cref="StoredValues.SiblingExpiry"/>
     public long? SiblingExpiry { get; init; }
 
+    /// <summary>The handle's time to live.</summary>
+    public TimeSpan? DefaultTimeToLive { get; init; }
+
     /// <summary>Returns the commands, which must run atomically.</summary>
-    /// <param name="key">The key.</param>
-    /// <param name="timeToLive">The handle's time to live.</param>
-    public Invocation[] CommandsFor(Key key, TimeSpan? timeToLive)
+    public Invocation[] CommandsFor(Key key)
     {
         if (Value is not { } value) return [ObjectCalls.Of("DEL", key)];
 
         // SET refuses a time at or before 1970. 1 has passed too.
         if (Expiry.ExpiresAt is { } time) return [SetUntil(key, value, Math.Max(1, time.ToUnixTimeMilliseconds()))];
-        var life = Expiry.TimeToLive ?? timeToLive;
+        var life = Expiry.TimeToLive ?? DefaultTimeToLive;
         if (!Expiry.IsKept) return [ObjectCalls.Of("SET", key, [value, .. OptionFor(life)])];
 
         // If the latest sibling has expired, commands see no key, and KEEPTTL would drop the expiry of the sibling that was read.
@@ -35,10 +36,11 @@ internal readonly record struct TypedWrite(ReadOnlyMemory<byte>? Value, KeyExpir
         return [creating, keeping];
     }
 
-    private static Invocation SetUntil(Key key, ReadOnlyMemory<byte> value, long unixMilliseconds) =>
-        ObjectCalls.Of("SET", key, value, ObjectCalls.Word("PXAT"), ArgumentParser.OfInteger(unixMilliseconds));
-
-    private static ReadOnlyMemory<byte>[] OptionFor(TimeSpan? timeToLive) => timeToLive is { } life
+    /// <summary>Returns the arguments with which a command sets a time to live.</summary>
+    public static ReadOnlyMemory<byte>[] OptionFor(TimeSpan? timeToLive) => timeToLive is { } life
         ? [ObjectCalls.Word("PX"), ArgumentParser.OfInteger((long)Math.Ceiling(life.TotalMilliseconds))]
         : [];
+
+    private static Invocation SetUntil(Key key, ReadOnlyMemory<byte> value, long unixMilliseconds) =>
+        ObjectCalls.Of("SET", key, value, ObjectCalls.Word("PXAT"), ArgumentParser.OfInteger(unixMilliseconds));
 }

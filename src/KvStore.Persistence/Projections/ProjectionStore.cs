@@ -18,20 +18,21 @@ internal sealed class ProjectionStore(KvClient client, BucketName bucket, KvProj
     private const int MaxProblemLength = 2000;
 
     private readonly ProjectionPosition _initial = new(options.Tag, options.StartAfter);
+    private readonly BucketKeys _keys = new(client, bucket);
     private readonly Bucket<byte[]> _bytes = client.Bucket<byte[]>(bucket.Value);
 
     public BucketName Bucket => bucket;
 
     public static bool IsReserved(string key) => key.StartsWith(ProjectionKeys.Prefix, StringComparison.Ordinal);
 
-    public TypedKeys<T> KeysOf<T>(IValueSerializer<T>? serializer) => new(client, bucket, new() { Serializer = serializer });
+    public TypedKeys<T> KeysOf<T>(IValueSerializer<T>? serializer) => new(_keys, new() { Serializer = serializer });
 
     public Task Create(CancellationToken cancelled) => client.EnsureBucketAsync(bucket.Value, BucketPolicy.Strong, cancelled);
 
     public async Task<T?> Get<T>(string key, IValueSerializer<T>? serializer, CancellationToken cancelled) =>
         await client.FindBucket(bucket, cancelled) is null
             ? default
-            : (await KeysOf(serializer).Read(CheckedArguments.KeyOf(key), repairs: false, cancelled)).Value;
+            : (await KeysOf(serializer).Read(CheckedArguments.KeyOf(key), cancelled)).Value;
 
     public async Task<ProjectionPosition> Position(CancellationToken cancelled) =>
         OrInitial(await Get<ProjectionPosition>(ProjectionKeys.Position, serializer: null, cancelled));
@@ -47,12 +48,11 @@ internal sealed class ProjectionStore(KvClient client, BucketName bucket, KvProj
     public async Task<ProjectionPosition?> Commit(
         ProjectionPosition expected, Func<ProjectionTransaction, Task<ProjectionPosition>> body, CancellationToken cancelled)
     {
-        var positions = KeysOf<ProjectionPosition>(serializer: null);
         var next = default(ProjectionPosition);
-        var transaction = new BucketTransaction<byte[]>(KeysOf<byte[]>(serializer: null), repairs: false, cancelled);
+        var transaction = new KvTransaction(_keys, repairs: false, cancelled);
         return await transaction.Run(Run) ? next : null;
 
-        async Task Run(IBucketTransaction<byte[]> keys)
+        async Task Run(IKvTransaction keys)
         {
             if (!expected.IsSameAs(await PositionIn(keys))) return;
             var typed = new ProjectionTransaction(this, keys, cancelled);
@@ -60,7 +60,7 @@ internal sealed class ProjectionStore(KvClient client, BucketName bucket, KvProj
             var ring = await client.RequireRing(isFresh: false, cancelled);
             var newKeys = typed.NewKeys.DistinctBy(key => ring.PartitionOf(new BucketKey(bucket, Key.Of(key))));
             next = reached with { NewKeys = [.. newKeys] };
-            keys.Put(ProjectionKeys.Position, positions.Serialize(next).ToArray());
+            keys.Put(ProjectionKeys.Position, next);
         }
     }
 
@@ -91,21 +91,19 @@ internal sealed class ProjectionStore(KvClient client, BucketName bucket, KvProj
         if (problem == await Problem(cancelled)) return;
 
         // A conflict means that the position has changed, which outdates the report too.
-        await new BucketTransaction<byte[]>(KeysOf<byte[]>(serializer: null), repairs: false, cancelled).Run(Store);
+        await new KvTransaction(_keys, repairs: false, cancelled).Run(Store);
 
-        async Task Store(IBucketTransaction<byte[]> keys)
+        async Task Store(IKvTransaction keys)
         {
             var isOutdated = rebuilds is not null && rebuilds != (await PositionIn(keys)).Rebuilds;
             if (isOutdated) return;
             if (problem is null) keys.Delete(ProjectionKeys.Problem);
-            else keys.Put(ProjectionKeys.Problem, KeysOf<string>(serializer: null).Serialize(problem).ToArray());
+            else keys.Put(ProjectionKeys.Problem, problem);
         }
     }
 
-    private async Task<ProjectionPosition> PositionIn(IBucketTransaction<byte[]> keys) =>
-        await keys.GetAsync(ProjectionKeys.Position) is { } stored
-            ? OrInitial(KeysOf<ProjectionPosition>(serializer: null).Deserialize(Key.Of(ProjectionKeys.Position), stored))
-            : _initial;
+    private async Task<ProjectionPosition> PositionIn(IKvTransaction keys) =>
+        OrInitial(await keys.GetAsync<ProjectionPosition>(ProjectionKeys.Position));
 
     /// <summary>A projection that has only waited for its first event still follows a change of its options.</summary>
     private ProjectionPosition OrInitial(ProjectionPosition? stored)

@@ -5,8 +5,8 @@ using KvStore.Core.Journals;
 
 namespace KvStore.Persistence.Projections;
 
-/// <summary>Gives a transaction on bytes values of any type, and tracks its size. Not thread-safe.</summary>
-internal sealed class ProjectionTransaction(ProjectionStore store, IBucketTransaction<byte[]> keys, CancellationToken stopping)
+/// <summary>Keeps a handler off the reserved keys, and tracks the size of its transaction. Not thread-safe.</summary>
+internal sealed class ProjectionTransaction(ProjectionStore store, IKvTransaction keys, CancellationToken stopping)
     : IProjectionTransaction
 {
     private const int BatchKeys = 256, BatchBytes = 1 << 20;
@@ -30,7 +30,7 @@ internal sealed class ProjectionTransaction(ProjectionStore store, IBucketTransa
     public async Task<T?> GetAsync<T>(string key, IValueSerializer<T>? serializer = null)
     {
         var isFirstUse = Use(key);
-        if (await keys.GetAsync(key) is not { } bytes) return default;
+        if (await keys.GetAsync<byte[]>(key) is not { } bytes) return default;
         if (isFirstUse && _existing.TryAdd(key, true)) Interlocked.Add(ref _bytes, bytes.Length);
         return store.KeysOf(serializer).Deserialize(Key.Of(key), bytes);
     }
@@ -54,7 +54,7 @@ internal sealed class ProjectionTransaction(ProjectionStore store, IBucketTransa
     /// <summary>Stores a defect, if there is one, in the commit that moves the position past its cause.</summary>
     public void Record(string? defect)
     {
-        if (defect is not null) keys.Put(ProjectionKeys.Defect, store.KeysOf<string>(null).Serialize(defect).ToArray());
+        if (defect is not null) keys.Put(ProjectionKeys.Defect, defect);
     }
 
     public void ClearDefect() => keys.Delete(ProjectionKeys.Defect);

@@ -1,0 +1,157 @@
+using KvStore.Client.Requests;
+using KvStore.Core.Buckets;
+using KvStore.Core.Causality;
+using KvStore.Core.Identity;
+using KvStore.Core.Objects;
+using KvStore.Core.StrongCalls;
+using KvStore.Redis.Commands;
+using KvStore.Redis.Commands.Calls;
+using KvStore.Redis.Commands.Codecs;
+using KvStore.Redis.Commands.Transactions;
+
+namespace KvStore.Client.Typed;
+
+/// <summary>The reads and commands of the typed API, for either kind of bucket. Each failure throws. Thread-safe.</summary>
+internal sealed class BucketKeys(KvClient client, BucketName name)
+{
+    public KvClient Client => client;
+
+    public BucketName Name => name;
+
+    public async Task<BucketDefinition> Definition(CancellationToken cancelled) =>
+        await client.FindBucket(name, cancelled)
+        ?? throw new KvException(
+            $"There is no bucket '{name}'. Nothing was done. Create it with EnsureBucketAsync, or let the account use it.");
+
+    /// <param name="key">The key.</param>
+    /// <param name="repairs">Whether to repair the replicas first, whose differences can fail a transaction's check.</param>
+    /// <param name="cancelled">Cancels the wait.</param>
+    public async Task<StoredValues> Read(Key key, bool repairs, CancellationToken cancelled)
+    {
+        var definition = await Definition(cancelled);
+        if (definition.IsStrong)
+        {
+            var strong = (await client.Do(name, key, new StrongOperation.Get(), cancelled)).EnsureDone();
+            return new StoredValues(
+                strong.Data is { } data ? [data] : [], new WatchedKey(key.Memory, strong.Version, strong.Data is not null));
+        }
+        var call = new ReadCall(new BucketKey(name, key), new GetOptions { Monotonic = repairs }, client.Options.RequestTimeout);
+        var read = (await client.Send(call with { WantsState = true }, cancelled)).EnsureKnown();
+        var state = read.State!;
+        var siblings = SiblingView.Shown(state, definition.Conflicts, client.WallMilliseconds)
+            .OrderBy(sibling => (sibling.Timestamp.Value, sibling.Dot))
+            .ToList();
+        var watched = new WatchedKey(key.Memory, ObjectView.StampOf(state), siblings.Count > 0) { SeesHiddenValues = true };
+        var expiresAt = siblings.Count > 0 ? siblings[^1].ExpiresAt : 0;
+        return new StoredValues(siblings.ConvertAll(sibling => sibling.Value), watched)
+        {
+            Context = read.Context,
+            ExpiresAt = expiresAt,
+            SiblingExpiry = siblings.Count > 0 && state.Siblings.Length > 1 ? expiresAt : null,
+        };
+    }
+
+    /// <summary>Runs a read-only command, and also returns the states of its keys at that moment.</summary>
+    public async Task<(Reply Reply, WatchedKey[] States)> Read(RedisCommand command, CancellationToken cancelled)
+    {
+        var keys = command.Keys;
+        if (!await AreColocated(keys, cancelled))
+            throw new KvException(
+                $"The keys of {command.Invocation.Name} are not colocated. Nothing was changed. "
+                + "Give them the same {tag}, or read each on its own.");
+
+        // The expiry of a hash's field changes no mark, so the fields are counted.
+        Invocation[] count = command.IsOnHash ? [ObjectCalls.Of("HLEN", keys[0])] : [];
+        var together = Transaction.Of([], [.. keys.Select(key => ReadMark.Of(key.Memory)), .. count, command.Invocation]);
+        var replies = ((Reply.List)Checked(await Send(keys[0], together, Route.Read, cancelled))).Items;
+        if (replies.OfType<Reply.Error>().FirstOrDefault() is { } error) throw FailureOf(error);
+        var fields = command.IsOnHash ? ObjectCalls.Number(replies[^2]) : 0;
+        return (replies[^1], [.. keys.Zip(replies, (key, mark) => ReadMark.Watch(key.Memory, mark) with { Fields = fields })]);
+    }
+
+    /// <summary>Runs a command on one key, and returns its reply.</summary>
+    public async Task<Reply> Run(Key key, Invocation command, CancellationToken cancelled) =>
+        Checked(await Send(key, command, Route.Write, cancelled));
+
+    /// <summary>Runs an application's command, and returns its reply.</summary>
+    public async Task<Reply> Execute(RedisCommand command, CancellationToken cancelled)
+    {
+        var invocation = command.Invocation;
+        if (await NeedsCoordinator(command.Keys, [invocation], cancelled))
+        {
+            var answer = await Send(command.Keys[0], Transaction.Of([], [invocation]), Route.Coordinator, cancelled);
+            return Checked(((Reply.List)Checked(answer)).Items[0]);
+        }
+
+        var reply = await Send(command.Keys[0], invocation, command.OnlyReads ? Route.Read : Route.Write, cancelled);
+        if (invocation.Name == "EVAL" && reply is Reply.Error { Code: not UndeclaredKeys.ElsewhereCode } error)
+            throw ResultExtensions.Failure(
+                WriteStatus.Unknown,
+                $"The script has failed, and keeps any writes that it made before: {error.Code} {error.Text}");
+        return Checked(reply);
+    }
+
+    /// <summary>Runs commands atomically. Returns false if a watched key has changed, in which case none has run.</summary>
+    public async Task<bool> Commit(
+        IReadOnlyList<Key> keys, WatchedKey[] watched, IReadOnlyList<Invocation> commands, CancellationToken cancelled)
+    {
+        var route = await NeedsCoordinator(keys, commands, cancelled) ? Route.Coordinator : Route.Write;
+        var reply = Checked(await Send(keys[0], Transaction.Of(watched, commands), route, cancelled));
+        if (ObjectCalls.Leaves(reply).OfType<Reply.Error>().FirstOrDefault() is { } error)
+            throw ResultExtensions.Failure(
+                WriteStatus.Unknown, $"A write of the transaction failed, and the others were applied: {error.Text}.");
+        return !ObjectCalls.IsNothing(reply);
+    }
+
+    private static Reply Checked(Reply reply) => reply is Reply.Error error ? throw FailureOf(error) : reply;
+
+    private static KvException FailureOf(Reply.Error error)
+    {
+        var outcome = CommandOutcome.Of(error);
+        return ResultExtensions.Failure(outcome.Status, outcome.Problem);
+    }
+
+    private async Task<bool> AreColocated(IReadOnlyList<Key> keys, CancellationToken cancelled)
+    {
+        var bucket = await Definition(cancelled);
+        return keys.All(key => bucket.KeepsTogether(keys[0], key));
+    }
+
+    /// <summary>Outside a strong bucket, a move that only one replica has stored could be made again after a failover.</summary>
+    private async Task<bool> NeedsCoordinator(
+        IReadOnlyList<Key> keys, IReadOnlyList<Invocation> commands, CancellationToken cancelled)
+    {
+        if (!await AreColocated(keys, cancelled)) return true;
+        return commands.Any(static command => command.IsMove) && !(await Definition(cancelled)).IsStrong;
+    }
+
+    /// <summary>Returns the reply, which may be an error.</summary>
+    private async Task<Reply> Send(Key key, Invocation command, Route route, CancellationToken cancelled)
+    {
+        KvClient.CheckSize(command);
+        var encoded = InvocationCodec.Encode(command);
+        if (route == Route.Coordinator) encoded = (byte[])[InvocationFormat.Spanning, .. encoded.Span];
+        var call = new CommandCall(new BucketKey(name, key), encoded, client.Options.RequestTimeout)
+        {
+            IsRead = route == Route.Read,
+            IsRaw = true,
+            Name = command.Name,
+        };
+        var outcome = await client.Send(call, cancelled);
+        if (outcome.Status == WriteStatus.Done && ReplyCodec.TryRead(outcome.Raw, out var reply)) return reply;
+        var failed = outcome.Status == WriteStatus.Done ? CommandOutcome.LostReply : outcome;
+        throw ResultExtensions.Failure(failed.Status, failed.Problem);
+    }
+
+    private enum Route
+    {
+        /// <summary>To the key's leader. Any attempt may be repeated.</summary>
+        Read,
+
+        /// <summary>To the key's leader.</summary>
+        Write,
+
+        /// <summary>To a node that coordinates a transaction.</summary>
+        Coordinator,
+    }
+}

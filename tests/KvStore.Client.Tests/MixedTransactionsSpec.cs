@@ -1,0 +1,86 @@
+using KvStore.Core.Buckets;
+
+namespace KvStore.Client.Tests;
+
+/// <summary>Transactions on values of several types and on collections, on three nodes.</summary>
+[Collection(nameof(SharedNodes))]
+public sealed class MixedTransactionsSpec(SmallCluster cluster) : SharedNodesSpec(cluster)
+{
+    /// <summary>Keys that begin with a tag are colocated, and the others are not.</summary>
+    public static TheoryData<BucketPolicy, string> Placements() => new()
+    {
+        { BucketPolicy.Siblings, "{mixed}" }, { BucketPolicy.Siblings, "mixed:" },
+        { BucketPolicy.Strong, "{mixed}" }, { BucketPolicy.Strong, "mixed:" },
+    };
+
+    [Theory]
+    [MemberData(nameof(Placements))]
+    public async Task A_change_of_a_collection_that_was_read_repeats_the_body(BucketPolicy policy, string prefix)
+    {
+        var stock = await BucketOf<int>(policy);
+        await stock.SetAsync($"{prefix}stock", 10);
+        await Client.ExecuteAsync(stock.Name, "HSET", $"{prefix}cart", "tea", 1);
+        var runs = 0;
+
+        await Client.TransactAsync(stock.Name, async shop =>
+        {
+            var wanted = (await shop.ReadAsync("HGET", $"{prefix}cart", "tea")).AsInt64();
+            if (runs++ == 0) await Client.ExecuteAsync(stock.Name, "HSET", $"{prefix}cart", "tea", 3);
+            shop.Put($"{prefix}stock", await shop.GetAsync<int>($"{prefix}stock") - wanted);
+            shop.Put($"{prefix}order", new Order("tea", wanted));
+            shop.Queue("XADD", $"{prefix}sales", "*", "tea", wanted);
+            shop.Delete($"{prefix}cart");
+        });
+
+        Assert.Equal(2, runs);
+        Assert.Equal(7, await stock.GetAsync($"{prefix}stock"));
+        Assert.Equal(new Order("tea", 3), await Client.Bucket<Order>(stock.Name).GetAsync($"{prefix}order"));
+        Assert.Equal(1, (await Client.ExecuteAsync(stock.Name, "XLEN", $"{prefix}sales")).AsInt64());
+        Assert.Equal(0, (await Client.ExecuteAsync(stock.Name, "EXISTS", $"{prefix}cart")).AsInt64());
+    }
+
+    [Theory]
+    [MemberData(nameof(Placements))]
+    public async Task The_writes_of_a_key_keep_their_order(BucketPolicy policy, string prefix)
+    {
+        var texts = await BucketOf<string>(policy);
+        await texts.SetAsync($"{prefix}replaced", "a string");
+
+        await Client.TransactAsync(texts.Name, keys =>
+        {
+            keys.Delete($"{prefix}replaced");
+            keys.Queue("SADD", $"{prefix}replaced", "member");
+            keys.Queue("SET", $"{prefix}last", "command");
+            keys.Put($"{prefix}last", "put");
+            return Task.CompletedTask;
+        });
+
+        Assert.Equal("[member]", $"{await Client.ExecuteAsync(texts.Name, "SMEMBERS", $"{prefix}replaced")}");
+        Assert.Equal("put", await texts.GetAsync($"{prefix}last"));
+    }
+
+    [Fact]
+    public async Task A_read_that_would_miss_a_queued_write_throws_and_nothing_is_written()
+    {
+        Func<IKvTransaction, Task>[] reads = [keys => keys.ReadAsync("GET", "unread"), keys => keys.GetAsync<int>("unread")];
+
+        await Assert.AllAsync(reads, read => Assert.ThrowsAsync<InvalidOperationException>(
+            () => Client.TransactAsync("default", async keys =>
+            {
+                keys.Queue("INCR", "unread");
+                await read(keys);
+            })));
+
+        Assert.Null(await Client.Bucket<string>().GetAsync("unread"));
+    }
+
+    [Fact]
+    public async Task A_write_cannot_be_run_as_a_read_and_a_script_cannot_be_queued() =>
+        await Client.TransactAsync("default", async keys =>
+        {
+            await Assert.ThrowsAsync<ArgumentException>(() => keys.ReadAsync("LPOP", "early"));
+            Assert.Throws<ArgumentException>(() => keys.Queue("EVAL", "return 1", 1, "early"));
+        });
+
+    private sealed record Order(string Item, long Count);
+}
