@@ -74,6 +74,7 @@ internal static class HelpExamples
         ["put"] = ["put fruit apple", "put photo - --ttl 3600 < photo.jpg"],
         ["get"] = ["get fruit", "get photo --raw > photo.jpg"],
         ["delete"] = ["delete fruit"],
+        ["keys"] = ["keys", "keys user: --bucket carts --limit 20"],
         ["watch"] = ["watch fruit", "watch user: --prefix --json"],
         ["increment"] = ["increment visits", "increment stock --by -3"],
         ["export"] = ["export all.jsonl", "export users.csv --bucket default --match \"user:*\""],

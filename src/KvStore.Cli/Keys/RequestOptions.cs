@@ -42,9 +42,11 @@ internal sealed class RequestOptions(bool isRead)
     public bool HasNumbers(ParseResult parsed) =>
         parsed.GetValue(_strict) || Array.Exists([_n, _needed, _primaries, _durable], one => parsed.GetResult(one) is not null);
 
-    public static BucketName? BucketOf(KeyNameArguments name, ParseResult parsed)
+    public static BucketName? BucketOf(KeyNameArguments name, ParseResult parsed) => BucketOf(name.Bucket, parsed);
+
+    public static BucketName? BucketOf(Option<string?> option, ParseResult parsed)
     {
-        if (parsed.GetValue(name.Bucket) is not { } text) return null;
+        if (parsed.GetValue(option) is not { } text) return null;
         return BucketName.TryCreate(text, out var bucket, out var wrong)
             ? bucket
             : throw new CliException(ExitCode.Usage, $"{wrong} Nothing was done.");

@@ -1,5 +1,4 @@
 using System.CommandLine;
-using System.Text.Unicode;
 using KvStore.Cli.Commands;
 using KvStore.Cli.Nodes;
 using KvStore.Cli.Output;
@@ -30,11 +29,9 @@ internal sealed class WatchCommand
     private static void Print(KeyChange change, bool asJson)
     {
         var kind = change.Kind == KeyChangeKind.LookAgain ? "look-again" : change.Kind.ToString().ToLowerInvariant();
-        var text = !change.Key.IsNone && Utf8.IsValid(change.Key.Span) ? change.Name : null;
-        var hex = change.Key.IsNone ? null : Convert.ToHexStringLower(change.Key.Span);
-        if (asJson) Json.Write(new { schema = 1, @event = kind, key = text, hex });
-        else if (change.Key.IsNone) Console.WriteLine(kind);
-        else Console.WriteLine($"{kind} {(text is null || text.Any(char.IsControl) ? $"0x{hex}" : text)}");
+        var key = new PrintedKey(change.Key);
+        if (asJson) Json.Write(new { schema = 1, @event = kind, key = key.Text, hex = key.Hex });
+        else Console.WriteLine(change.Key.IsNone ? kind : $"{kind} {key}");
     }
 
     private async Task<int> Run(VerbContext context)

@@ -61,6 +61,21 @@ public sealed class KeyVerbsSpec(OneNode node)
     }
 
     [Fact]
+    public async Task Keys_are_listed_whole_or_in_pages_and_a_missing_bucket_is_an_error()
+    {
+        await Redis("MSET listed:a 1 listed:b 2 \"listed:\\n\" 3 unlisted 4");
+
+        var all = (await node.Cluster.Kv("keys", "listed:")).Output.Split('\n');
+        var first = await node.Cluster.Kv("keys", "listed:", "--limit", "2");
+        var rest = await node.Cluster.Kv("keys", "listed:", "--limit", "2", "--cursor", first.Errors.Split(' ')[^1]);
+
+        Assert.Equal(["0x6c69737465643a0a", "listed:a", "listed:b"], all.Order(StringComparer.Ordinal));
+        Assert.Equal(all[..2], first.Output.Split('\n'));
+        Assert.Equal(new Ended(0, all[2], ""), rest);
+        Assert.Equal(1, (await node.Cluster.Kv("keys", "--bucket", "missing")).ExitCode);
+    }
+
+    [Fact]
     public async Task A_watch_begins_with_look_again_and_prints_the_changes_of_its_prefix()
     {
         var watching = node.Cluster.Kv("watch", "watched:", "--prefix", "--count", "1", "--json");
