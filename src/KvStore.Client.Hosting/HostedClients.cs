@@ -37,14 +37,14 @@ internal static class HostedClients
     }
 
     /// <summary>An application may have registered its own client, and only as <see cref="IKvClient"/>.</summary>
-    public static KvClient ForCache(IServiceProvider services, string? name)
+    public static KvClient Find(IServiceProvider services, string? name, string user)
     {
         var client = name is null
             ? services.GetService<KvClient>() ?? services.GetService<IKvClient>()
             : services.GetKeyedService<KvClient>(name) ?? services.GetKeyedService<IKvClient>(name);
         var method = name is null ? "AddKvStoreClient" : $"AddKeyedKvStoreClient(\"{name}\")";
         return client as KvClient
-            ?? throw new InvalidOperationException($"KvStore's distributed cache has no KvClient. Call {method}.");
+            ?? throw new InvalidOperationException($"KvStore's {user} has no KvClient. Call {method}.");
     }
 
     private static string ConnectionStringOf(IServiceProvider services, string name) =>

@@ -88,7 +88,7 @@ public static class KvStoreServiceExtensions
         services.AddSingleton<IDistributedCache>(provider =>
         {
             var options = provider.GetRequiredService<IOptions<KvStoreCacheOptions>>().Value;
-            return new KvDistributedCache(HostedClients.ForCache(provider, options.ClientName), options);
+            return new KvDistributedCache(HostedClients.Find(provider, options.ClientName, "distributed cache"), options);
         });
         var builder = services.AddOptions<KvStoreCacheOptions>();
         return configure is null ? builder : builder.Configure(configure);

@@ -41,6 +41,23 @@ public sealed class DistributedCacheSpec(SharedStore store)
     }
 
     [Fact]
+    public async Task An_entry_of_the_Redis_provider_is_read_renewed_and_replaced()
+    {
+        await using var services = Services();
+        var cache = services.GetRequiredService<IDistributedCache>();
+        await cache.RemoveAsync("migrated");
+        var sliding = TimeSpan.FromHours(5).Ticks;
+        var absolute = _clock.GetUtcNow().AddHours(3).Ticks;
+        await store.Client.ExecuteAsync("cache", "HSET", "migrated", "absexp", absolute, "sldexp", sliding, "data", "session");
+        await store.Client.ExecuteAsync("cache", "EXPIRE", "migrated", 600);
+
+        Assert.Equal("session", await cache.GetStringAsync("migrated"));
+        await AssertExpiresIn(hours: 3, "migrated");
+        await cache.SetStringAsync("migrated", "changed");
+        Assert.Equal("changed", await cache.GetStringAsync("migrated"));
+    }
+
+    [Fact]
     public async Task An_entry_ends_at_the_earlier_of_its_absolute_expiries()
     {
         await using var services = Services();

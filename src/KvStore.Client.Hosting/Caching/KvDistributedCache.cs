@@ -82,7 +82,11 @@ internal sealed class KvDistributedCache(KvClient client, KvStoreCacheOptions se
         var name = NameOf(key);
         var readHeader = ObjectCalls.Of(
             "GETRANGE", name.Key, ArgumentParser.OfInteger(0), ArgumentParser.OfInteger(CacheHeader.Length - 1));
-        var start = await Fetch(name, readHeader, token);
+        if (await Fetch(name, readHeader, token) is not { } start)
+        {
+            await ReadOfRedisProvider(name, token);
+            return;
+        }
         if (CacheHeader.Read(start.Span) is not { Sliding: > 0 } header) return;
         var life = header.TimeToLive(client.WallMilliseconds);
         if (life > 0) (await Extend(name, start, life.Value, token)).ValueOrThrow();
@@ -141,7 +145,8 @@ internal sealed class KvDistributedCache(KvClient client, KvStoreCacheOptions se
     /// <summary>Returns an entry's value, or null for a miss, and renews its sliding expiry.</summary>
     private async Task<ReadOnlyMemory<byte>?> Read(BucketKey name, CancellationToken cancelled)
     {
-        var entry = await Fetch(name, ObjectCalls.Of("GET", name.Key), cancelled);
+        if (await Fetch(name, ObjectCalls.Of("GET", name.Key), cancelled) is not { } entry)
+            return await ReadOfRedisProvider(name, cancelled);
         if (CacheHeader.Read(entry.Span) is not { } header) return null;
         var life = header.TimeToLive(client.WallMilliseconds);
         // A renewal that was delayed may have extended the key beyond the absolute expiry.
@@ -151,14 +156,27 @@ internal sealed class KvDistributedCache(KvClient client, KvStoreCacheOptions se
         return entry[CacheHeader.Length..];
     }
 
-    /// <summary>Returns no bytes if the bucket or key is missing, or if the key holds a collection.</summary>
-    private async Task<ReadOnlyMemory<byte>> Fetch(BucketKey name, Invocation read, CancellationToken cancelled)
+    /// <summary>As <see cref="Read"/>, for a key that holds a collection. Its own expiry decides whether it has ended.</summary>
+    private async Task<ReadOnlyMemory<byte>?> ReadOfRedisProvider(BucketKey name, CancellationToken cancelled)
+    {
+        var result = await client.Invoke(name, RedisProviderEntry.ReadOf(name.Key), cancelled);
+        if (result.Status == ObjectStatus.WrongType || RedisProviderEntry.In(result.ValueOrThrow()) is not { } entry) return null;
+        var life = entry.Header.TimeToLive(client.WallMilliseconds);
+        if (entry.Header.Sliding > 0 && life > 0) await client.Invoke(name, Postponement(name.Key, life.Value), cancelled);
+        return entry.Value;
+    }
+
+    /// <summary>Returns no bytes if the bucket or key is missing, and null if the key holds a collection.</summary>
+    private async Task<ReadOnlyMemory<byte>?> Fetch(BucketKey name, Invocation read, CancellationToken cancelled)
     {
         var result = await client.Invoke(name, read, cancelled);
-        if (result.Status == ObjectStatus.WrongType || LacksBucket(result)) return default;
-        var reply = result.ValueOrThrow();
-        return ObjectCalls.IsNothing(reply) ? default : ObjectCalls.Bytes(reply);
+        if (result.Status == ObjectStatus.WrongType) return null;
+        var isMissing = LacksBucket(result) || ObjectCalls.IsNothing(result.ValueOrThrow());
+        return isMissing ? ReadOnlyMemory<byte>.Empty : ObjectCalls.Bytes(result.Value);
     }
+
+    private static Invocation Postponement(Key key, long milliseconds) =>
+        ObjectCalls.Of("PEXPIRE", key, ArgumentParser.OfInteger(milliseconds), ObjectCalls.Word("GT"));
 
     /// <summary>Postpones an entry's expiry, unless an entry with another header has replaced it since the read.</summary>
     private async Task<ObjectResult<Reply>> Extend(
@@ -167,7 +185,7 @@ internal sealed class KvDistributedCache(KvClient client, KvStoreCacheOptions se
         var ring = await client.RequireRing(isFresh: false, cancelled);
         var command = Version7.RenewsConditionally(ring.Level)
             ? RenewIf.Of(name.Key.Memory, header, milliseconds)
-            : ObjectCalls.Of("PEXPIRE", name.Key, ArgumentParser.OfInteger(milliseconds), ObjectCalls.Word("GT"));
+            : Postponement(name.Key, milliseconds);
         return await client.Invoke(name, command, cancelled);
     }
 }
