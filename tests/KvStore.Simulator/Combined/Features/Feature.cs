@@ -43,6 +43,7 @@ internal sealed record Feature(string Name, Func<Testbed, Workload> Create)
         new("tables", Tables),
         new("journals", testbed => ApplicationRun.Of(testbed, new JournalWorkload(testbed.World))),
         new(".NET client", testbed => ApplicationRun.Of(testbed, new KeyWorkload(testbed.World))),
+        new("typed .NET calls", testbed => ApplicationRun.Of(testbed, new ShopWorkload(testbed.World))),
         new("leases", testbed => ApplicationRun.Of(testbed, new LeaseWorkload(testbed.World))),
         Backup,
     ];
