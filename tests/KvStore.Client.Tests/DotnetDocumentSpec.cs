@@ -7,7 +7,7 @@ using Microsoft.Extensions.DependencyInjection;
 
 namespace KvStore.Client.Tests;
 
-/// <summary>Runs the examples of docs/clients/dotnet.md with successful and with failing requests.</summary>
+/// <summary>Runs the examples of docs/clients/dotnet.md and dotnet-recipes.md, with successful and failing requests.</summary>
 public sealed partial class DotnetDocumentSpec(SmallCluster cluster) : IClassFixture<SmallCluster>
 {
     /// <summary>A bucket that does not exist: every request fails, and its problem names the bucket.</summary>
@@ -62,12 +62,29 @@ public sealed partial class DotnetDocumentSpec(SmallCluster cluster) : IClassFix
     {
         await using var client = await Connect();
         await client.EnsureBucketAsync("carts");                    // creates the bucket unless it exists
-        var carts = client.Bucket("carts", new BucketOptions<string[]> { Merge = (one, other) => [.. one.Union(other)] });
+        var carts = client.Bucket<string[]>("carts");
         await carts.SetAsync("anna", ["milk"]);
         var items = await carts.UpdateAsync("anna", old => [.. old ?? [], "tea"]);
         Console.WriteLine(string.Join(", ", items));                // milk, tea
         await foreach (var key in carts.ListKeysAsync()) Console.WriteLine(key);
         Printed("milk, tea", "anna");
+
+        var wishes = client.Bucket("carts", new BucketOptions<string[]> { Merge = (one, other) => [.. one.Union(other)] });
+        var read = await wishes.ReadAsync("ben");
+        await wishes.WriteAsync("ben", [.. read.Value ?? [], "jam"], read.Context);
+        var page = await client.Bucket<string[]>("carts").ListAsync(new() { Limit = 20, IncludesValues = true });
+        foreach (var (name, cart) in page.Values) Console.WriteLine($"{name} has {cart.Length} items");
+        Assert.Equal(["anna has 2 items", "ben has 1 items"], Console.Lines.Order());
+    }
+
+    [Fact]
+    public async Task A_stream_is_written_by_a_command_and_read_by_a_script()
+    {
+        await using var client = await Connect();
+        var id = await client.ExecuteAsync("default", "XADD", "orders", "*", "item", "tea", "count", 2);
+        var length = await client.ExecuteAsync("default", "EVAL", "return redis.call('XLEN', KEYS[1])", 1, "orders");
+        Console.WriteLine($"{id.AsText()} is entry {length.AsInt64()}");
+        Printed("-0 is entry 1");
     }
 
     [Fact]
@@ -85,7 +102,7 @@ public sealed partial class DotnetDocumentSpec(SmallCluster cluster) : IClassFix
     public async Task A_transaction_transfers_an_amount()
     {
         await using var client = await Connect();
-        await client.EnsureBucketAsync("accounts", BucketPolicy.Strong);
+        await client.EnsureStrongBucketAsync("accounts");
         await client.Bucket<long>("accounts").TransactAsync(async accounts =>
         {
             accounts.Put("{bank}anna", await accounts.GetAsync("{bank}anna") - 10);
@@ -177,13 +194,91 @@ public sealed partial class DotnetDocumentSpec(SmallCluster cluster) : IClassFix
     }
 
     [Fact]
-    public void The_tested_examples_match_the_manual()
+    public async Task The_recipe_of_a_cart_keeps_what_was_not_removed()
+    {
+        await using var client = await Connect();
+        await client.EnsureBucketAsync("baskets");
+        await client.ExecuteAsync("baskets", "HSET", "anna", "tea", 2);
+        await client.ExecuteAsync("baskets", "HSET", "anna", "milk", 1);
+        await client.ExecuteAsync("baskets", "HDEL", "anna", "milk");
+        var basket = (await client.ExecuteAsync("baskets", "HGETALL", "anna")).AsDictionary();
+        foreach (var (item, count) in basket) Console.WriteLine($"{count.AsInt64()} {item}");
+        Printed("2 tea");
+    }
+
+    [Fact]
+    public async Task The_recipes_of_stock_and_checkout_sell_all_units()
+    {
+        await using var client = await Connect();
+        await client.EnsureStrongBucketAsync("shop");
+        var stock = client.Bucket<int>("shop");
+        await stock.SetAsync("stock:tea", 3);
+        var sale = await stock.IncrementAsync("stock:tea", -2, new() { Minimum = 0 });
+        Console.WriteLine(sale.IsApplied ? $"sold, {sale.Value} left" : "not enough");
+        Printed("sold, 1 left");
+
+        await client.ExecuteAsync("shop", "HSET", "cart:anna", "tea", 1);
+        await client.TransactAsync("shop", async shop =>
+        {
+            var items = (await shop.ReadAsync("HGETALL", "cart:anna")).AsDictionary();
+            foreach (var (item, count) in items)
+            {
+                var left = await shop.GetAsync<long>($"stock:{item}") - count.AsInt64();
+                if (left < 0) throw new InvalidOperationException($"Not enough {item}.");   // nothing is written
+                shop.Put($"stock:{item}", left);
+            }
+            shop.Put("order:1001", items.ToDictionary(item => item.Key, item => item.Value.AsInt64()));
+            shop.Queue("XADD", "orders", "*", "id", 1001);
+            shop.Delete("cart:anna");
+        });
+        Assert.Equal((true, 0), await stock.TryGetAsync("stock:tea"));
+        Assert.Equal("""{"tea":1}""", await client.Bucket<string>("shop").GetAsync("order:1001"));
+    }
+
+    [Fact]
+    public async Task The_recipe_of_a_rate_limit_allows_a_first_request()
+    {
+        await using var client = await Connect();
+        var hits = client.Bucket<int>();
+        var limit = new IncrementOptions { Maximum = 100, ExpiryIfNew = TimeSpan.FromMinutes(1) };
+        var hit = await hits.IncrementAsync("hits:anna", 1, limit);
+        Console.WriteLine(hit.IsApplied ? "allowed" : "too many requests");
+        Printed("allowed");
+    }
+
+    [Fact]
+    public async Task The_recipe_of_tenants_lists_one_tenant()
+    {
+        await using var client = await Connect();
+        await client.Bucket<decimal>().SetAsync("{tenant8}price:tea", 3);
+        var prices = client.Bucket<decimal>();
+        await prices.SetAsync("{tenant7}price:tea", 2.5m);
+        var list = await prices.ListAsync(new() { Prefix = "{tenant7}price:", IncludesValues = true });
+        foreach (var (key, price) in list.Values) Console.WriteLine($"{key} costs {price}");
+        Printed("{tenant7}price:tea costs 2.5");
+    }
+
+    [Fact]
+    public async Task The_recipe_of_an_erasure_deletes_keys_of_all_types()
+    {
+        await using var client = await Connect();
+        await client.ExecuteAsync("default", "SET", "{customer42}name", "Anna");
+        await client.ExecuteAsync("default", "SADD", "{customer42}addresses", "Oslo");
+        var keys = client.Bucket<byte[]>();
+        await foreach (var key in keys.ListKeysAsync("{customer42}")) await keys.DeleteAsync(key);
+        Assert.Equal(0, (await client.ExecuteAsync("default", "EXISTS", "{customer42}name", "{customer42}addresses")).AsInt64());
+    }
+
+    [Theory]
+    [InlineData("dotnet.md")]
+    [InlineData("dotnet-recipes.md")]
+    public void The_tested_examples_match_the_manual(string name)
     {
         var hosting = Path.Combine(Path.GetDirectoryName(Here())!, "..", "KvStore.Hosting.Tests");
-        string[] specs =
-            [Here(), Path.Combine(hosting, "ClientServicesSpec.cs"), Path.Combine(hosting, "DistributedCacheSpec.cs")];
+        string[] others = ["ClientServicesSpec.cs", "DistributedCacheSpec.cs", "DataProtectionSpec.cs"];
+        var specs = others.Select(file => Path.Combine(hosting, file)).Append(Here());
         var here = specs.SelectMany(File.ReadAllLines).Select(line => line.Trim()).ToHashSet();
-        var page = File.ReadAllText(Path.Combine(Path.GetDirectoryName(Here())!, "..", "..", "docs", "clients", "dotnet.md"));
+        var page = File.ReadAllText(Path.Combine(Path.GetDirectoryName(Here())!, "..", "..", "docs", "clients", name));
         var shown = Program().Matches(page).SelectMany(program => program.Groups[1].Value.Split('\n'))
             .Select(line => Addresses().Replace(line.Trim(), "nodes"))
             .Where(line => line.Length > 0 && !line.StartsWith('#')).ToList();

@@ -20,6 +20,7 @@ global using KvStore.Persistence.Projections;
 global using KvStore.Persistence.Query;
 global using KvStore.Storage;
 global using KvStore.Testing;
+global using Microsoft.AspNetCore.DataProtection;
 global using Microsoft.Extensions.Caching.Distributed;
 global using Microsoft.Extensions.Caching.Hybrid;
 global using Xunit;
