@@ -111,8 +111,9 @@ public sealed class Bucket<T> : IBucket<T>
         return CallerContext.Without(async () =>
         {
             await _values.CheckMerge(cancellationToken);
-            var expiresAt = expiry.ExpiresAt ?? await _client.GetTimeAsync(cancellationToken) + life;
-            var options = new PutOptions { Bucket = _keys.Name, ExpiresAt = expiresAt, TimeToLive = life };
+            var now = await _client.GetTimeAsync(cancellationToken);
+            var expiresAt = life > DateTimeOffset.MaxValue - now ? DateTimeOffset.MaxValue : now + life;
+            var options = new PutOptions { Bucket = _keys.Name, ExpiresAt = expiry.ExpiresAt ?? expiresAt, TimeToLive = life };
             (await _client.PutAsync(name, bytes, context, options, cancellationToken)).EnsureDone();
         });
     }
@@ -126,7 +127,7 @@ public sealed class Bucket<T> : IBucket<T>
         return CallerContext.Without(async () =>
         {
             await _values.CheckMerge(cancellationToken);
-            return TypedIncrement.OutcomeOf(await _keys.Run(name, command, cancellationToken), amount);
+            return TypedIncrement.OutcomeOf(await _keys.Run(name, command, cancellationToken), amount, options);
         });
     }
 

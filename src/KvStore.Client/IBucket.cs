@@ -61,7 +61,7 @@ public interface IBucket<T>
 
     /// <summary>
     /// Replaces exactly what a read has returned. A value that another client has written since stays as a sibling, and later
-    /// reads merge the two. It needs no majority, so it works on both sides of a network partition.
+    /// reads merge the two. It needs a quorum, which may include fallbacks, but no majority of the key's replicas.
     /// </summary>
     /// <param name="key">The key.</param>
     /// <param name="value">The value.</param>

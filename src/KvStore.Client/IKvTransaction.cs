@@ -8,7 +8,7 @@ public interface IKvTransaction
 {
     /// <summary>Returns a key's value as this transaction has left it, or the default if it has none.</summary>
     /// <param name="key">The key.</param>
-    /// <param name="options">The serializer and the merge function; null for the defaults.</param>
+    /// <param name="options">The serializer and the merge function. Without the latter, only the latest sibling is returned.</param>
     /// <exception cref="InvalidOperationException">A command on the key is queued, so its value is not known yet.</exception>
     Task<T?> GetAsync<T>(string key, BucketOptions<T>? options = null);
 
@@ -23,7 +23,7 @@ public interface IKvTransaction
     void Delete(string key);
 
     /// <summary>Runs a Redis command that only reads, such as <c>HGETALL</c>. Its keys must be colocated.</summary>
-    /// <exception cref="ArgumentException">The command is invalid, or may write.</exception>
+    /// <exception cref="ArgumentException">The command is invalid, may write, or reads keys by a pattern.</exception>
     /// <exception cref="InvalidOperationException">The transaction has written one of its keys. Read first.</exception>
     Task<KvReply> ReadAsync(string command, params KvValue[] arguments);
 

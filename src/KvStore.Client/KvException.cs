@@ -25,6 +25,9 @@ public sealed class KvException : Exception
     /// <summary>The outcome. Unless it is <see cref="WriteStatus.Unknown"/>, nothing was changed.</summary>
     public WriteStatus Status { get; init; } = WriteStatus.NotDone;
 
+    /// <summary>The code of a Redis command's error reply, such as <c>BUSYGROUP</c>; null for any other failure.</summary>
+    public string? ErrorCode { get; init; }
+
     /// <summary>Whether the login was refused, or the account lacks a right.</summary>
     internal bool IsDenial => DenialText.IsDenial(Message);
 }

@@ -1,5 +1,6 @@
 using System.Globalization;
 using System.Text;
+using System.Text.Unicode;
 using KvStore.Redis.Commands;
 using KvStore.Redis.Commands.Calls;
 
@@ -38,8 +39,13 @@ public sealed class KvReply
     public byte[]? AsBytes() => ValueOrNull()?.Bytes.ToArray();
 
     /// <summary>Returns a value decoded as UTF-8, or null for the null reply.</summary>
-    /// <exception cref="InvalidOperationException">The reply is a list.</exception>
-    public string? AsText() => ValueOrNull()?.Text;
+    /// <exception cref="InvalidOperationException">The reply is a list, or is not UTF-8 text.</exception>
+    public string? AsText()
+    {
+        // With replacement characters, different values would become equal.
+        if (ValueOrNull() is not { } value) return null;
+        return Utf8.IsValid(value.Bytes.Span) ? value.Text : throw Unexpected("UTF-8 text");
+    }
 
     /// <summary>Returns an integer, or the integer in a value.</summary>
     /// <exception cref="InvalidOperationException">The reply is anything else.</exception>
@@ -62,8 +68,8 @@ public sealed class KvReply
         var pairs = new Dictionary<string, KvReply>();
         foreach (var pair in AsList().Chunk(2))
         {
-            if (pair is not [{ _value: { } name }, var value]) throw Unexpected("a list of names and values");
-            pairs[name.Text] = value;
+            if (pair is not [{ _value: not null } name, var value]) throw Unexpected("a list of names and values");
+            pairs[name.AsText()!] = value;
         }
         return pairs;
     }

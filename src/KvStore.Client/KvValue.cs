@@ -1,9 +1,9 @@
+using System.Globalization;
 using System.Text;
 using System.Text.Json.Serialization;
 using KvStore.Client.Json;
 using KvStore.Client.Requests;
 using KvStore.Redis.Commands;
-using KvStore.Redis.Commands.Calls;
 
 namespace KvStore.Client;
 
@@ -25,11 +25,31 @@ public readonly struct KvValue(ReadOnlyMemory<byte> bytes) : IEquatable<KvValue>
     /// <summary>Encodes a string as UTF-8.</summary>
     public static implicit operator KvValue(string text) => new(CheckedArguments.BytesOf(text));
 
-    /// <summary>Encodes an integer as its digits.</summary>
-    public static implicit operator KvValue(long number) => new(ArgumentParser.OfInteger(number));
+    // Each type has its own conversion. Otherwise C# would round a ulong to a double, and take a char for its code.
 
-    /// <summary>Encodes a number as the shortest text that is read back as the same number.</summary>
-    public static implicit operator KvValue(double number) => new(ObjectCalls.Word(number));
+    /// <summary>Encodes a character as UTF-8.</summary>
+    public static implicit operator KvValue(char letter) => letter.ToString();
+
+    /// <summary>Encodes a number as text.</summary>
+    public static implicit operator KvValue(int number) => number.ToString(CultureInfo.InvariantCulture);
+
+    /// <summary>Encodes a number as text.</summary>
+    public static implicit operator KvValue(uint number) => number.ToString(CultureInfo.InvariantCulture);
+
+    /// <summary>Encodes a number as text.</summary>
+    public static implicit operator KvValue(long number) => number.ToString(CultureInfo.InvariantCulture);
+
+    /// <summary>Encodes a number as text.</summary>
+    public static implicit operator KvValue(ulong number) => number.ToString(CultureInfo.InvariantCulture);
+
+    /// <summary>Encodes a number as text.</summary>
+    public static implicit operator KvValue(float number) => number.ToString(CultureInfo.InvariantCulture);
+
+    /// <summary>Encodes a number as text.</summary>
+    public static implicit operator KvValue(double number) => number.ToString(CultureInfo.InvariantCulture);
+
+    /// <summary>Encodes a number as text.</summary>
+    public static implicit operator KvValue(decimal number) => number.ToString(CultureInfo.InvariantCulture);
 
     /// <summary>Wraps the bytes without copying them.</summary>
     public static implicit operator KvValue(byte[] bytes) => new(bytes ?? throw new ArgumentNullException(nameof(bytes)));

@@ -13,6 +13,6 @@ public sealed record Versioned<T>
     /// <summary>Identifies the siblings that were read. Pass it to <see cref="IBucket{T}.WriteAsync"/>.</summary>
     public CausalToken Context { get; init; }
 
-    /// <summary>The expiry of the latest sibling; null if it has none.</summary>
+    /// <summary>The time at which the last of the siblings expires; null if one of them never does.</summary>
     public DateTimeOffset? ExpiresAt { get; init; }
 }

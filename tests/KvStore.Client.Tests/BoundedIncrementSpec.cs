@@ -29,6 +29,7 @@ public sealed class BoundedIncrementSpec(SmallCluster cluster) : SharedNodesSpec
 
         Assert.Equal(new IncrementOutcome(false, 0), await numbers.IncrementAsync("bounded:none", 3, new() { Maximum = 2 }));
         Assert.Equal(new IncrementOutcome(false, int.MaxValue), await numbers.IncrementAsync("bounded:largest"));
+        Assert.False((await numbers.IncrementAsync("bounded:none", 0, new() { Minimum = 1 })).IsApplied);
         Assert.False((await numbers.TryGetAsync("bounded:none")).Found);
     }
 

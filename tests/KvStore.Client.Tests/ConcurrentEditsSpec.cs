@@ -44,6 +44,16 @@ public sealed class ConcurrentEditsSpec(SmallCluster cluster) : SharedNodesSpec(
     }
 
     [Fact]
+    public async Task A_read_has_the_expiry_of_the_sibling_that_lives_longest()
+    {
+        await Carts.WriteAsync("edits:lasting", ["milk"], CausalToken.None);
+        await Carts.WriteAsync("edits:lasting", ["jam"], CausalToken.None, TimeSpan.MaxValue);
+        await Carts.WriteAsync("edits:lasting", ["tea"], CausalToken.None, TimeSpan.FromHours(1));
+
+        Assert.Null((await Carts.ReadAsync("edits:lasting")).ExpiresAt);
+    }
+
+    [Fact]
     public async Task A_handle_without_a_merge_function_cannot_edit()
     {
         var carts = Client.Bucket<string[]>();

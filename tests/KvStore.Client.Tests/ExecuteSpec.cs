@@ -69,7 +69,15 @@ public sealed class ExecuteSpec(SmallCluster cluster) : SharedNodesSpec(cluster)
 
         var failure = await Assert.ThrowsAsync<KvException>(() => Client.ExecuteAsync("default", "LPOP", "run:text"));
 
-        Assert.Equal(WriteStatus.WrongType, failure.Status);
+        Assert.Equal((WriteStatus.WrongType, "WRONGTYPE"), (failure.Status, failure.ErrorCode));
+    }
+
+    [Fact]
+    public void Each_type_of_number_is_sent_exactly()
+    {
+        KvValue[] values = [ulong.MaxValue, long.MinValue, 7, 7u, 0.1f, 0.1, 2.50m, 'a'];
+
+        Assert.Equal("18446744073709551615 -9223372036854775808 7 7 0.1 0.1 2.50 a", string.Join(' ', values));
     }
 
     [Theory]
@@ -78,6 +86,8 @@ public sealed class ExecuteSpec(SmallCluster cluster) : SharedNodesSpec(cluster)
     [InlineData("wrong number of arguments", "GET")]
     [InlineData("would block", "BLPOP", "k", "0")]
     [InlineData("would block", "XREAD", "BLOCK", "0", "STREAMS", "k", "$")]
+    [InlineData("Redis port", "MOVE", "k", "1")]
+    [InlineData("Redis port", "COPY", "k", "k", "DB", "1")]
     [InlineData("names no key", "EVAL", "return 1", "0")]
     [InlineData("Nothing was sent", "GET", "")]
     public async Task What_only_a_Redis_port_can_run_is_refused(string reason, string command, params string[] words)
@@ -96,6 +106,7 @@ public sealed class ExecuteSpec(SmallCluster cluster) : SharedNodesSpec(cluster)
         Assert.Equal(2.5, fields.AsDictionary()["price"].AsDouble());
         Assert.Empty(KvReply.Null.AsList());
         Assert.Throws<InvalidOperationException>(fields.AsText);
+        Assert.Throws<InvalidOperationException>(new KvReply([new KvReply(new byte[] { 0xff }), KvReply.Null]).AsDictionary);
         Assert.Throws<InvalidOperationException>(() => KvReply.Null.AsInt64());
         Assert.Throws<InvalidOperationException>(() => new KvReply("text").AsList());
     }

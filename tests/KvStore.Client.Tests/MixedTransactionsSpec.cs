@@ -75,10 +75,25 @@ public sealed class MixedTransactionsSpec(SmallCluster cluster) : SharedNodesSpe
     }
 
     [Fact]
-    public async Task A_write_cannot_be_run_as_a_read_and_a_script_cannot_be_queued() =>
+    public async Task A_body_can_go_on_after_a_read_of_another_type()
+    {
+        await Client.Bucket<string>().SetAsync("retyped", "text");
+
+        await Client.TransactAsync("default", async keys =>
+        {
+            await Assert.ThrowsAsync<KvException>(() => keys.ReadAsync("HGETALL", "retyped"));
+            keys.Delete("retyped");
+        });
+
+        Assert.Null(await Client.Bucket<string>().GetAsync("retyped"));
+    }
+
+    [Fact]
+    public async Task A_command_whose_effects_or_keys_the_commit_could_not_check_is_refused() =>
         await Client.TransactAsync("default", async keys =>
         {
             await Assert.ThrowsAsync<ArgumentException>(() => keys.ReadAsync("LPOP", "early"));
+            await Assert.ThrowsAsync<ArgumentException>(() => keys.ReadAsync("SORT_RO", "{early}ids", "GET", "{early}item*"));
             Assert.Throws<ArgumentException>(() => keys.Queue("EVAL", "return 1", 1, "early"));
         });
 

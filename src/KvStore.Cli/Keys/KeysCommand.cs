@@ -54,6 +54,9 @@ internal sealed class KeysCommand
         var listing = new PrefixListing(new BucketKeys(client, bucket), Encoding.UTF8.GetBytes(parsed.GetValue(_prefix)!));
         try
         {
+            if (await client.FindBucket(bucket, context.Cancelled) is null)
+                throw new KvException(
+                    $"there is no bucket '{bucket}' that this account may use. {Installation.Kv} bucket list shows the buckets.");
             if (limit is { } count) await PrintPage(context, listing, after, count);
             else
                 await foreach (var key in listing.After(after, context.Cancelled)) Print(key, context.WantsJson);

@@ -9,7 +9,7 @@ namespace KvStore.Client.Hosting.DataProtection;
 
 /// <summary>
 /// Keeps Data Protection's keys as the elements of a list. Microsoft's Redis repository does the same, so the list that it has
-/// written can be imported. Pushes merge, so no key is lost in a network partition. Thread-safe.
+/// written can be imported. Storing a key needs a majority of the list's replicas. Thread-safe.
 /// </summary>
 internal sealed class KvXmlRepository(KvClient client, BucketName bucket, string key) : IXmlRepository
 {

@@ -57,7 +57,7 @@ internal sealed record CommandOutcome(WriteStatus Status, string Problem, int At
     /// <summary>Returns the outcome of a command, other than a script, whose reply is an error.</summary>
     public static CommandOutcome Of(Reply.Error error) => error.Code == ObjectCalls.WrongType
         ? new(WriteStatus.WrongType, ObjectCalls.OtherType)
-        : new(WriteStatus.NotDone, $"Nothing was changed: {error.Text}.");
+        : new(WriteStatus.NotDone, $"Nothing was changed: {error.Text.TrimEnd('.')}.");
 
     private static string Why(IWireMessage? answer) => answer switch
     {

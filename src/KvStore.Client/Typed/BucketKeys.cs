@@ -42,16 +42,16 @@ internal sealed class BucketKeys(KvClient client, BucketName name)
             .OrderBy(sibling => (sibling.Timestamp.Value, sibling.Dot))
             .ToList();
         var watched = new WatchedKey(key.Memory, ObjectView.StampOf(state), siblings.Count > 0) { SeesHiddenValues = true };
-        var expiresAt = siblings.Count > 0 ? siblings[^1].ExpiresAt : 0;
+        var allExpire = siblings.Count > 0 && siblings.TrueForAll(sibling => sibling.ExpiresAt != 0);
         return new StoredValues(siblings.ConvertAll(sibling => sibling.Value), watched)
         {
             Context = read.Context,
-            ExpiresAt = expiresAt,
-            SiblingExpiry = siblings.Count > 0 && state.Siblings.Length > 1 ? expiresAt : null,
+            ExpiresAt = allExpire ? siblings.Max(sibling => sibling.ExpiresAt) : 0,
+            SiblingExpiry = siblings.Count > 0 && state.Siblings.Length > 1 ? siblings[^1].ExpiresAt : null,
         };
     }
 
-    /// <summary>Runs a read-only command, and also returns the states of its keys at that moment.</summary>
+    /// <summary>Runs a read-only command, and returns its reply or error with the states of its keys at that moment.</summary>
     public async Task<(Reply Reply, WatchedKey[] States)> Read(RedisCommand command, CancellationToken cancelled)
     {
         var keys = command.Keys;
@@ -64,9 +64,9 @@ internal sealed class BucketKeys(KvClient client, BucketName name)
         Invocation[] count = command.IsOnHash ? [ObjectCalls.Of("HLEN", keys[0])] : [];
         var together = Transaction.Of([], [.. keys.Select(key => ReadMark.Of(key.Memory)), .. count, command.Invocation]);
         var replies = ((Reply.List)Checked(await Send(keys[0], together, Route.Read, cancelled))).Items;
-        if (replies.OfType<Reply.Error>().FirstOrDefault() is { } error) throw FailureOf(error);
-        var fields = command.IsOnHash ? ObjectCalls.Number(replies[^2]) : 0;
-        return (replies[^1], [.. keys.Zip(replies, (key, mark) => ReadMark.Watch(key.Memory, mark) with { Fields = fields })]);
+        var fields = command.IsOnHash && replies[^2] is Reply.Integer length ? length.Value : 0;
+        var states = keys.Zip(replies, (key, mark) => ReadMark.Watch(key.Memory, Checked(mark)) with { Fields = fields });
+        return (replies[^1], [.. states]);
     }
 
     /// <summary>Runs a command on one key, and returns its reply.</summary>
@@ -77,17 +77,14 @@ internal sealed class BucketKeys(KvClient client, BucketName name)
     public async Task<Reply> Execute(RedisCommand command, CancellationToken cancelled)
     {
         var invocation = command.Invocation;
-        if (await NeedsCoordinator(command.Keys, [invocation], cancelled))
-        {
-            var answer = await Send(command.Keys[0], Transaction.Of([], [invocation]), Route.Coordinator, cancelled);
-            return Checked(((Reply.List)Checked(answer)).Items[0]);
-        }
-
+        if (await NeedsCoordinator(command.Keys, [invocation], cancelled)) return await Coordinate(command, cancelled);
         var reply = await Send(command.Keys[0], invocation, command.OnlyReads ? Route.Read : Route.Write, cancelled);
         if (invocation.Name == "EVAL" && reply is Reply.Error { Code: not UndeclaredKeys.ElsewhereCode } error)
-            throw ResultExtensions.Failure(
-                WriteStatus.Unknown,
-                $"The script has failed, and keeps any writes that it made before: {error.Code} {error.Text}");
+            throw new KvException($"The script has failed, and keeps any writes that it made before: {error.Code} {error.Text}")
+            {
+                Status = WriteStatus.Unknown,
+                ErrorCode = error.Code,
+            };
         return Checked(reply);
     }
 
@@ -99,16 +96,33 @@ internal sealed class BucketKeys(KvClient client, BucketName name)
         var reply = Checked(await Send(keys[0], Transaction.Of(watched, commands), route, cancelled));
         if (ObjectCalls.Leaves(reply).OfType<Reply.Error>().FirstOrDefault() is { } error)
             throw ResultExtensions.Failure(
-                WriteStatus.Unknown, $"A write of the transaction failed, and the others were applied: {error.Text}.");
+                WriteStatus.Unknown, $"A write of the transaction failed, and the others were applied: {error.Text.TrimEnd('.')}.");
         return !ObjectCalls.IsNothing(reply);
     }
 
-    private static Reply Checked(Reply reply) => reply is Reply.Error error ? throw FailureOf(error) : reply;
-
-    private static KvException FailureOf(Reply.Error error)
+    /// <summary>Throws if the reply is an error.</summary>
+    public static Reply Checked(Reply reply)
     {
+        if (reply is not Reply.Error error) return reply;
         var outcome = CommandOutcome.Of(error);
-        return ResultExtensions.Failure(outcome.Status, outcome.Problem);
+        throw new KvException(outcome.Problem) { Status = outcome.Status, ErrorCode = error.Code };
+    }
+
+    /// <summary>Runs one command as a transaction.</summary>
+    private async Task<Reply> Coordinate(RedisCommand command, CancellationToken cancelled)
+    {
+        try
+        {
+            var replies = await Send(command.Keys[0], Transaction.Of([], [command.Invocation]), Route.Coordinator, cancelled);
+            return Checked(((Reply.List)Checked(replies)).Items[0]);
+        }
+        catch (KvException failure) when (command.OnlyReads && failure.Status == WriteStatus.Unknown)
+        {
+            throw new KvException(
+                $"{command.Invocation.Name} got no reply in time, or its reply exceeds {CommandLimits.MaxAtomicBytes} bytes. "
+                + "Nothing was changed. Try again, with fewer keys if they are large.",
+                failure);
+        }
     }
 
     private async Task<bool> AreColocated(IReadOnlyList<Key> keys, CancellationToken cancelled)

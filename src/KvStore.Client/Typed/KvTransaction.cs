@@ -77,6 +77,10 @@ internal sealed class KvTransaction(BucketKeys keys, bool repairs, CancellationT
         var parsed = RedisCommand.Parse(command, arguments);
         if (!parsed.OnlyReads)
             throw new ArgumentException($"{parsed.Invocation.Name} may write. Nothing was sent. Use Queue.", nameof(command));
+        if (parsed.FindsKeys)
+            throw new ArgumentException(
+                "The commit could not check the keys that a pattern selects. Nothing was sent. Read each by its name.",
+                nameof(arguments));
         return CallerContext.Without(async () =>
         {
             Task<(Reply Reply, WatchedKey[] States)> read;
@@ -87,7 +91,7 @@ internal sealed class KvTransaction(BucketKeys keys, bool repairs, CancellationT
                 read = keys.Read(parsed, cancelled);
                 _commandReads.Add(read);
             }
-            return KvReply.Of((await read).Reply);
+            return KvReply.Of(BucketKeys.Checked((await read).Reply));
         });
     }
 

@@ -2,6 +2,7 @@ using KvStore.Core.Identity;
 using KvStore.Redis.Commands;
 using KvStore.Redis.Commands.Objects;
 using KvStore.Redis.Commands.Streams;
+using KvStore.Redis.Commands.Transactions;
 
 namespace KvStore.Client.Typed;
 
@@ -26,6 +27,9 @@ internal sealed class RedisCommand
 
     /// <summary>No script counts as a read, because it can publish a message, which a retry would repeat.</summary>
     public bool OnlyReads => !IsScript && _definition.Has(CommandFlags.Reads) && !_definition.IsWrite;
+
+    /// <summary>Whether it may use keys that it does not name, as SORT does with a pattern.</summary>
+    public bool FindsKeys => _definition.MayUseUndeclaredKeys(Invocation.Arguments);
 
     public bool IsOnHash => _definition.Group == "hash";
 
@@ -54,6 +58,9 @@ internal sealed class RedisCommand
                 $"{name} would block, which only the Redis port can do. Nothing was sent. Use the form that does not block, and "
                 + "wait for a change with WatchAsync.",
                 nameof(command));
+        if (name is "MOVE" or "COPY" && KeyTransfer.Parse(new Arguments(invocation)).Database is not null)
+            throw new ArgumentException(
+                $"Only the Redis port can run {name} between databases. Nothing was sent. Send it there.", nameof(command));
         Key[] keys = [.. parsed.KeysIn(invocation).Select(KeyOf).Distinct()];
         return keys.Length > 0
             ? new RedisCommand(definition, invocation, keys)

@@ -10,9 +10,9 @@ internal sealed record StoredValues(IReadOnlyList<ReadOnlyMemory<byte>> Siblings
     /// <summary>Empty in a strong bucket.</summary>
     public CausalToken Context { get; init; }
 
-    /// <summary>The expiry of the latest value, in Unix milliseconds; 0 for none, and in a strong bucket.</summary>
+    /// <summary>The time at which the last value expires, in Unix milliseconds; 0 for never, and in a strong bucket.</summary>
     public long ExpiresAt { get; init; }
 
-    /// <summary><see cref="ExpiresAt"/> if the key has several versions, of which commands see only the latest.</summary>
+    /// <summary>If the key has several versions, the expiry of the latest value, or 0 for none. Otherwise null.</summary>
     public long? SiblingExpiry { get; init; }
 }

@@ -26,10 +26,15 @@ internal static class TypedIncrement
             [.. Option("BYINT", amount), .. Option("LBOUND", minimum), .. Option("UBOUND", maximum), .. expiry]);
     }
 
-    public static IncrementOutcome OutcomeOf(Reply reply, long amount)
+    public static IncrementOutcome OutcomeOf(Reply reply, long amount, IncrementOptions? options)
     {
-        var valueAndAdded = ((Reply.List)reply).Items;
-        return new IncrementOutcome(ObjectCalls.Number(valueAndAdded[1]) == amount, ObjectCalls.Number(valueAndAdded[0]));
+        var items = ((Reply.List)reply).Items;
+        var value = ObjectCalls.Number(items[0]);
+        var added = ObjectCalls.Number(items[1]);
+
+        // A refusal adds 0, as an amount of 0 does.
+        var isOutOfBounds = value < options?.Minimum || value > options?.Maximum;
+        return new IncrementOutcome(added == amount && !isOutOfBounds, value);
     }
 
     private static (long Lowest, long Highest) RangeOf<T>(BucketOptions<T> handle)

@@ -41,7 +41,8 @@ internal sealed class ClientTransaction(RequestId id, SplitTransaction split, IA
             envelope.Refuse("The transaction is empty, or has an invalid command. Nothing was done.");
         else if (transaction.Commands.FirstOrDefault(step => !RunsInOnePart(step, bucket)).Invocation.Name is { } name)
             envelope.Refuse(
-                $"{name} can run only if all keys of its request are colocated. Nothing was done. Give them the same {{tag}}.");
+                $"{name} needs colocated keys, and a script or SORT cannot be combined with a move or with other partitions. "
+                + "Nothing was done. Give the keys the same {tag}, or send it alone.");
         else
         {
             var divided = transaction.Split(key => ring.PartitionOf(bucket.TokenOf(Key.Create(key))));
