@@ -3,8 +3,8 @@ using KvStore.Core.Elections;
 namespace KvStore.Core.Coordination;
 
 /// <summary>
-/// The way in which an overwrite learns of the acknowledged writes that its coordinator lacks, for example after a restart.
-/// Without a check it would become their sibling, and a delete or an expiry would leave the old value.
+/// The way in which a plain write learns of the acknowledged writes that its coordinator lacks, for example after a restart.
+/// Without a check an overwrite would become their sibling, and a write with a context could replace a counter or a collection.
 /// </summary>
 internal enum OverwriteCheck : byte
 {

@@ -6,8 +6,8 @@ using KvStore.Core.Identity;
 namespace KvStore.Core.Coordination;
 
 /// <summary>
-/// Collects the versions that an overwrite must supersede. After each reply and periodically, the driver reads the key from
-/// <see cref="TakeTargets"/>, and calls <see cref="MayWrite"/>. Owned by one write; not thread-safe.
+/// Collects the versions that a write must supersede or keep. After each reply and periodically, the driver reads the key
+/// from <see cref="TakeTargets"/>, and calls <see cref="MayWrite"/>. Owned by one write; not thread-safe.
 /// <para>Invariant: the write runs only if a majority of complete primaries has replied, or if no such majority is reachable
 /// and the write does not need one.</para>
 /// </summary>
@@ -29,6 +29,12 @@ internal sealed class OverwriteRead(PartitionView start)
     /// <summary>The merge of the replies. It may lack values and members, and must not be stored.</summary>
     public SiblingSet Versions { get; private set; } = SiblingSet.Empty;
 
+    /// <summary>
+    /// The merge of the replies with a counter or a collection, which have their values. A write with a context must see these:
+    /// it would merge with a string as a sibling, but would replace the increments or hide the members.
+    /// </summary>
+    public SiblingSet Objects { get; private set; } = SiblingSet.Empty;
+
     private int Majority => (start.PreferenceList.Primaries.Length / 2) + 1;
 
     /// <summary>
@@ -48,6 +54,7 @@ internal sealed class OverwriteRead(PartitionView start)
     {
         if (!_awaited.Remove(from)) return;
         Versions = SiblingSet.Sync(Versions, answer.Set);
+        if (!answer.Set.IsPlain) Objects = SiblingSet.Sync(Objects, answer.Set);
         _answered++;
         if (!answer.Provisional) _complete++;
     }

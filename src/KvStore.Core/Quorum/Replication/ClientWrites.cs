@@ -103,13 +103,9 @@ internal sealed class ClientWrites(ReplicaOptions options, RequestTable requests
             return Refusal.Expired;
 
         // This replica was down, and lacks an acknowledged value. Unless the overwrite supersedes what the other primaries have
-        // reported, a delete becomes that value's sibling, and the value returns.
+        // reported, a delete becomes that value's sibling, and the value returns. Any other write would discard increments.
         if (write.VersionsRead is { } read)
-        {
-            // The read lacks values and members, so none of its versions may remain in the new state.
-            Invariant.Check(write.IsOverwrite, "only an overwrite reads first");
             held = SiblingSet.Sync(held, read, seen);
-        }
 
         // A put with a context is meant to replace strings. On a hash, it would delete all fields, even those that its client has
         // never seen.
@@ -119,6 +115,10 @@ internal sealed class ClientWrites(ReplicaOptions options, RequestTable requests
             // Until the other primaries' clocks are known, the object may in fact have expired, so the refusal is not final.
             return time.IsExpiryUncertain(held) ? Refusal.NotReady : Refusal.WrongType;
         }
+
+        // The read lacks the pages of a large object. Any cells that remain here are hidden or expired, so none need be kept.
+        if (write.VersionsRead is not null && !write.IsOverwrite)
+            held = held.With(CellMap.None);
 
         // A counter beyond the durable lease would be issued again after a restart, and the other replicas would discard the
         // second write as already seen.

@@ -44,10 +44,12 @@ internal sealed record WriteRequest
     /// <summary>Whether it supersedes every version that is known, whatever its context covers.</summary>
     public bool IsOverwrite => Overwrites(Mode, Policy, deletesWithContext: IsDelete && !Context.Seen.IsEmpty);
 
-    /// <summary>Whether another primary checks the overwrite, which also needs a complete copy at the leader.</summary>
+    /// <summary>Whether another primary checks the write, which also needs a complete copy at the leader.</summary>
     public bool IsConditional { get; init; }
 
-    /// <summary>The versions that an overwrite has read from the primaries, possibly without values; otherwise null.</summary>
+    /// <summary>
+    /// The versions that the write has read from the primaries, or null. They may lack members, and for an overwrite values.
+    /// </summary>
     public SiblingSet? VersionsRead { get; init; }
 
     /// <summary>The versions that the client had seen.</summary>

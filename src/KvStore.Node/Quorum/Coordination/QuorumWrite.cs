@@ -41,6 +41,8 @@ internal sealed class QuorumWrite(PreferenceList preferenceList, Quorum quorum, 
 
     private bool DeletesWithContext => Put is { Value: null, Mode: WriteMode.WithContext } && !write.Context.Seen.IsEmpty;
 
+    private bool IsOverwrite => WriteRequest.Overwrites(Put.Mode, write.Bucket.Conflicts, DeletesWithContext);
+
     public override void OnStart()
     {
         var check = ChooseCheck();
@@ -130,7 +132,6 @@ internal sealed class QuorumWrite(PreferenceList preferenceList, Quorum quorum, 
 
     private OverwriteCheck ChooseCheck()
     {
-        if (!WriteRequest.Overwrites(Put.Mode, write.Bucket.Conflicts, DeletesWithContext)) return OverwriteCheck.None;
         var view = new PartitionView(PreferenceList, Node.IsRoutable, Node.IsSlow, Now);
         var check = OverwriteChecks.Choose(view, Quorum, hasTerm: Mandate is not null, Owner.IsHealthy(PreferenceList));
 
@@ -163,7 +164,7 @@ internal sealed class QuorumWrite(PreferenceList preferenceList, Quorum quorum, 
         Request = Put.Request,
         EarlierDot = _read?.EarlierDot,
         IsConditional = _isConditional,
-        VersionsRead = _read?.Versions,
+        VersionsRead = IsOverwrite ? _read?.Versions : _read?.Objects,
         Term = Term,
         Deadline = Deadline,
         Value = Put.Value ?? default,

@@ -38,6 +38,9 @@ internal sealed class ReadBeforeWrite(
     /// <inheritdoc cref="OverwriteRead.Versions"/>
     public SiblingSet? Versions => _overwrite?.Versions;
 
+    /// <inheritdoc cref="OverwriteRead.Objects"/>
+    public SiblingSet? Objects => _overwrite?.Objects is { IsEmpty: false } found ? found : null;
+
     private PartitionView View => new(preferenceList, context.IsRoutable, context.IsSlow, context.Alarms.Now);
 
     /// <summary>Only the fact of a fallback's reply counts.</summary>
