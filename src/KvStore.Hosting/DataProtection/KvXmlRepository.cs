@@ -1,11 +1,12 @@
 using System.Xml.Linq;
+using KvStore.Client;
 using KvStore.Client.Typed;
 using KvStore.Core.Buckets;
 using KvStore.Core.Identity;
 using KvStore.Transport;
 using Microsoft.AspNetCore.DataProtection.Repositories;
 
-namespace KvStore.Client.Hosting.DataProtection;
+namespace KvStore.Hosting.DataProtection;
 
 /// <summary>
 /// Keeps Data Protection's keys as the elements of a list. Microsoft's Redis repository does the same, so the list that it has

@@ -1,5 +1,5 @@
-using KvStore.Client.Hosting.DataProtection;
 using KvStore.Client.Requests;
+using KvStore.Hosting.DataProtection;
 using Microsoft.AspNetCore.DataProtection;
 using Microsoft.AspNetCore.DataProtection.KeyManagement;
 using Microsoft.Extensions.DependencyInjection;
