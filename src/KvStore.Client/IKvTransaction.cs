@@ -8,7 +8,7 @@ public interface IKvTransaction
 {
     /// <summary>Returns a key's value as this transaction has left it, or the default if it has none.</summary>
     /// <param name="key">The key.</param>
-    /// <param name="options">The serializer and the merge function. Without the latter, only the latest sibling is returned.</param>
+    /// <param name="options">The serializer, and the merge function, without which the latest sibling wins.</param>
     /// <exception cref="InvalidOperationException">A command on the key is queued, so its value is not known yet.</exception>
     Task<T?> GetAsync<T>(string key, BucketOptions<T>? options = null);
 

@@ -130,6 +130,8 @@ public sealed class CasesSpec
         ab         | KV.RENEWIF k a 30000       | :0                     | ab
         10@20000   | KV.INCREMENT k -3          | :7                     | 7@20000
         10@9000    | KV.INCREMENT k 1           | :1                     | 1
+        10         | KV.INCREX k PX 5000 ENX    | *2 :11 :1              | 11
+        -          | KV.INCREX k PX 5000 ENX    | *2 :1 :1               | 1@15000
         v          | KV.WRITEIF k x 0           | -ERR syntax error      | v
         v          | KV.WRITEIF k 0 -1 w        | -ERR syntax error      | v
         v#2        | KV.PUT k w VERSION 2       | *4 $5 value $1 w $7 version :3         | w#3

@@ -96,7 +96,8 @@ internal sealed class BucketKeys(KvClient client, BucketName name)
         var reply = Checked(await Send(keys[0], Transaction.Of(watched, commands), route, cancelled));
         if (ObjectCalls.Leaves(reply).OfType<Reply.Error>().FirstOrDefault() is { } error)
             throw ResultExtensions.Failure(
-                WriteStatus.Unknown, $"A write of the transaction failed, and the others were applied: {error.Text.TrimEnd('.')}.");
+                WriteStatus.Unknown,
+                $"A write of the transaction failed, and the others were applied: {error.Text.TrimEnd('.')}.");
         return !ObjectCalls.IsNothing(reply);
     }
 

@@ -39,8 +39,13 @@ internal sealed record CausalContext(VersionVector Seen, HybridTimestamp Latest)
     public CausalContext AfterWrite(Dot? written, SiblingSet state, ConflictPolicy policy, long wallMilliseconds)
     {
         // A write that was sent again can have a second dot, under which it is shown.
-        var request = written is { } dot ? state.Find(dot)?.Request ?? default : default;
-        return SiblingView.Shown(state, policy, wallMilliseconds).All(IsOwn) ? At(state, wallMilliseconds) : this;
+        var own = written is { } dot ? state.Find(dot) : null;
+        var request = own?.Request ?? default;
+        if (!SiblingView.Shown(state, policy, wallMilliseconds).All(IsOwn)) return this;
+
+        // The writer has not seen its own value expire, so a condition on its context must not revive that value.
+        var hasExpired = own is { IsTombstone: false } && own.IsDeadAt(wallMilliseconds);
+        return hasExpired ? Of(state) : At(state, wallMilliseconds);
 
         bool IsOwn(Sibling version) => version.Dot == written || (!request.IsNone && version.Request == request);
     }
