@@ -243,14 +243,11 @@ public sealed class CrossPartitionSpec : IDisposable
 
     [Theory]
     [Trait("Run", "Planted")]
-    [InlineData("WriteIgnoresReservation")]
     [InlineData("ReadIgnoresReservation")]
     public void A_planted_bug_is_found(string bug)
     {
         using var planted = PlantedBug.Enable(bug);
-        Assert.Throws<SimulationException>(bug == "WriteIgnoresReservation"
-            ? A_plain_write_does_not_pass_between_the_check_of_a_watched_key_and_the_commit
-            : new Action(A_client_that_sees_one_part_sees_the_others));
+        Assert.Throws<SimulationException>(A_client_that_sees_one_part_sees_the_others);
     }
 
     public void Dispose() => _world.Dispose();

@@ -1,3 +1,4 @@
+using System.Globalization;
 using System.Reflection;
 
 namespace KvStore.PlantedBugs;
@@ -35,8 +36,14 @@ public sealed class NamedTestSpec
         using var planted = PlantedBug.Enable(bug);
         var rows = test.GetCustomAttributes<InlineDataAttribute>().SelectMany(data => data.GetData(test));
         foreach (var arguments in rows.DefaultIfEmpty([]))
-            Task.Run(() => Run(test, arguments)).GetAwaiter().GetResult();
+            Task.Run(() => Run(test, [.. arguments.Zip(test.GetParameters(), Converted)])).GetAwaiter().GetResult();
     }
+
+    /// <summary>As in xUnit, a row may give an <c>int</c> for any numeric parameter.</summary>
+    private static object Converted(object argument, ParameterInfo parameter) =>
+        argument is int && parameter.ParameterType.IsPrimitive
+            ? Convert.ChangeType(argument, parameter.ParameterType, CultureInfo.InvariantCulture)
+            : argument;
 
     private static Task Run(MethodInfo test, object[] arguments) =>
         Create(test.ReflectedType!, spec => test.Invoke(spec, arguments) as Task ?? Task.CompletedTask);

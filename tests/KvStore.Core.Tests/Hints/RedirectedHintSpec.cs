@@ -42,6 +42,20 @@ public sealed class RedirectedHintSpec
     }
 
     [Fact]
+    public void A_copy_for_a_lost_member_reaches_two_primaries_before_an_image_replaces_it()
+    {
+        Assert.Null(RingPlanner.Plan(Ring, [new RingChange.Remove(List.Primaries[2])], null, out var plan));
+        Keep(List.Primaries[2]);
+        _table.Vacate(List.Partition, TimeSpan.Zero);
+
+        Assert.True(Delivers(plan!.Next, List.Primaries[0], TimeSpan.Zero));
+        Assert.Equal(1, _table.Count);
+
+        Assert.True(Delivers(plan.Next, List.Primaries[1], TimeSpan.Zero));
+        Assert.Equal(0, _table.Count);
+    }
+
+    [Fact]
     public void One_delivery_is_enough_if_the_partition_has_one_primary()
     {
         var ring = Rings.Of(1, 64);
@@ -58,11 +72,11 @@ public sealed class RedirectedHintSpec
         Assert.True(_table.TryKeep(hint, bytes: 1, counts: true, TimeSpan.Zero, []));
     }
 
-    /// <summary>Completes a delivery after the window, if there is one while only the target is reachable.</summary>
-    private bool Delivers(Ring ring, NodeId target)
+    /// <summary>Completes a delivery, by default after the window, if there is one while only the target is reachable.</summary>
+    private bool Delivers(Ring ring, NodeId target, TimeSpan? now = null)
     {
         var effects = new List<HintEffect>();
-        _table.OnTick(TimeSpan.FromDays(1), ring, node => node == target, effects);
+        _table.OnTick(now ?? TimeSpan.FromDays(1), ring, node => node == target, effects);
         _table.OnGranted(target, hints: 1, bytes: 1, ring, node => node == target, effects);
         if (effects is not [.., HintEffect.Deliver sent]) return false;
         _table.OnDelivered(sent.Hint, sent.Generation, effects);

@@ -113,6 +113,18 @@ public sealed class PreparedPartSpec
     }
 
     [Fact]
+    public void A_leader_refuses_a_plain_write_of_a_reserved_key()
+    {
+        var commit = PrepareOnTwo(Increment);
+        var write = new WriteRequest { Request = new RequestId(7, 1), Value = "5"u8.ToArray(), Mode = WriteMode.Overwrite };
+        void Write() => _a.Replica.OnCoordinate(CallId.None, PartReplica.Epoch, SomeKey, write, null, _a.Now, _a.Effects);
+
+        Assert.Equal(Refusal.Reserved, _a.Step(Write));
+        _a.Finish(1, commit);
+        Assert.Equal(Refusal.None, _a.Step(Write));
+    }
+
+    [Fact]
     public void A_primary_refuses_the_plain_write_of_a_leader_that_missed_the_part()
     {
         PrepareOnTwo(_ => null);
