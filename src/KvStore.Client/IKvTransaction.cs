@@ -8,7 +8,8 @@ public interface IKvTransaction
 {
     /// <summary>Returns a key's value as this transaction has left it, or the default if it has none.</summary>
     /// <param name="key">The key.</param>
-    /// <param name="options">The serializer, and the merge function, without which the latest sibling wins.</param>
+    /// <param name="options">The serializer, and the function that merges concurrent values.</param>
+    /// <exception cref="KvException">The key has concurrent values, and there is no merge function.</exception>
     /// <exception cref="InvalidOperationException">A command on the key is queued, so its value is not known yet.</exception>
     Task<T?> GetAsync<T>(string key, BucketOptions<T>? options = null);
 

@@ -97,5 +97,24 @@ public sealed class MixedTransactionsSpec(SmallCluster cluster) : SharedNodesSpe
             Assert.Throws<ArgumentException>(() => keys.Queue("EVAL", "return 1", 1, "early"));
         });
 
+    [Fact]
+    public async Task Concurrent_edits_are_read_only_with_a_merge_function()
+    {
+        var options = new BucketOptions<string[]> { Merge = (one, other) => [.. one.Union(other).Order()] };
+        var carts = Client.Bucket("default", options);
+        var empty = await carts.ReadAsync("edited");
+        await carts.WriteAsync("edited", ["jam"], empty.Context);
+        await carts.WriteAsync("edited", ["tea"], empty.Context);
+
+        var refusal = await Assert.ThrowsAsync<KvException>(() => AddEgg(merging: null));
+        Assert.Contains("Merge", refusal.Message, StringComparison.Ordinal);
+        await AddEgg(options);
+
+        Assert.Equal(["jam", "tea", "egg"], (await carts.GetAsync("edited"))!);
+
+        Task AddEgg(BucketOptions<string[]>? merging) => Client.TransactAsync(
+            "default", async keys => keys.Put<string[]>("edited", [.. (await keys.GetAsync("edited", merging))!, "egg"]));
+    }
+
     private sealed record Order(string Item, long Count);
 }

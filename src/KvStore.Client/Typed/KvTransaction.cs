@@ -54,7 +54,13 @@ internal sealed class KvTransaction(BucketKeys keys, bool repairs, CancellationT
         }
     }
 
-    public Task<T?> GetAsync<T>(string key, BucketOptions<T>? options = null) => CallerContext.Without(async () =>
+    public Task<T?> GetAsync<T>(string key, BucketOptions<T>? options = null) =>
+        Get(key, options, refusesSiblings: options?.Merge is null);
+
+    /// <param name="key">The key.</param>
+    /// <param name="options">The serializer and the merge function.</param>
+    /// <param name="refusesSiblings">Whether concurrent values fail the read, because a put would discard all but one.</param>
+    public Task<T?> Get<T>(string key, BucketOptions<T>? options, bool refusesSiblings) => CallerContext.Without(async () =>
     {
         var typed = Typed(options);
         var name = KeyOf(key);
@@ -69,6 +75,11 @@ internal sealed class KvTransaction(BucketKeys keys, bool repairs, CancellationT
         }
         var stored = await read;
         await typed.CheckMerge(cancelled);
+        if (refusesSiblings && stored.Siblings.Any(sibling => !sibling.Span.SequenceEqual(stored.Siblings[0].Span)))
+            throw ResultExtensions.Failure(
+                WriteStatus.Mismatch,
+                $"{name} has {stored.Siblings.Count} concurrent values. Nothing was changed. "
+                + "Pass BucketOptions with a Merge function to GetAsync.");
         return typed.ValueOf(name, stored);
     });
 
