@@ -68,6 +68,71 @@ public sealed class CounterSiblingsSpec
         Assert.Equal(["101"], Values());
     }
 
+    [Theory]
+    [InlineData("text", true, "100 text")]
+    [InlineData("text", false, "100 text")]
+    [InlineData("7", true, "100 7")]
+    [InlineData("7", false, "107")]
+    [InlineData(null, true, "100")]
+    [InlineData(null, false, "100")]
+    public void Increments_survive_a_write_at_a_replica_that_lacks_them(string? value, bool isWriteLater, string expected)
+    {
+        B.Merge(A.Run(IncrBy(5)));
+        if (isWriteLater) A.Run(IncrBy(100));
+        B.Put(value, B.State);
+        if (!isWriteLater) A.Run(IncrBy(100));
+
+        Assert.Equal(expected.Split(' '), Values());
+    }
+
+    [Fact]
+    public void Increments_without_their_base_are_replaced_only_by_a_client_that_has_read_them()
+    {
+        var stale = SeparateIncrementsFromBase();
+
+        A.Put("other", stale);
+        Assert.Equal(["100", "other"], Values());
+        Assert.Equal("other", A.Shown);
+
+        A.Put("all", A.State);
+        Assert.Equal(["all"], Values());
+    }
+
+    [Fact]
+    public void Increments_without_their_base_remain_a_counter_when_their_sibling_is_deleted()
+    {
+        var stale = SeparateIncrementsFromBase();
+
+        A.Put(null, stale);
+        A.Run(IncrBy(1));
+
+        Assert.Equal(["101"], Values());
+    }
+
+    [Fact]
+    public void Increments_without_their_base_expire_with_the_key()
+    {
+        SeparateIncrementsFromBase();
+
+        A.Run(ExpireAt(_primaries.Wall + 1000));
+        Assert.Equal(["100", "text"], Values());
+
+        _primaries.Wall += 1000;
+        Assert.Empty(Values());
+    }
+
+    /// <summary>Leaves "text" beside 100, and returns the state that the writer of the text has seen.</summary>
+    private SiblingSet SeparateIncrementsFromBase()
+    {
+        A.Put("5");
+        B.Merge(A.State);
+        A.Run(IncrBy(100));
+        B.Put("text", B.State);
+        var written = B.State;
+        _primaries.Heal();
+        return written;
+    }
+
     /// <summary>Writes without a context, at a replica that has the counter or at one that learns of it later.</summary>
     private void AddSibling(string value, bool isMerged)
     {

@@ -123,10 +123,13 @@ internal sealed class TestReplica : IPageStore
         return commandBatch;
     }
 
-    /// <summary>Performs a plain client write. Without a context, it overwrites.</summary>
-    public void Put(string value, SiblingSet? read = null)
+    /// <summary>Performs a plain client write, which is a delete without a value. Without a context, it overwrites.</summary>
+    public void Put(string? value, SiblingSet? read = null)
     {
-        var write = new WriteRequest { Request = NextRequest(), Value = Bytes(value), Mode = WriteMode.Overwrite };
+        var write = new WriteRequest
+        {
+            Request = NextRequest(), Value = Bytes(value ?? ""), IsDelete = value is null, Mode = WriteMode.Overwrite,
+        };
         if (read is not null) write = write with { Mode = WriteMode.WithContext, Context = CausalContext.Of(read) };
         Step(call => Replica.OnCoordinate(call, Epoch, SomeKey, write, null, Now, Effects));
     }

@@ -22,16 +22,19 @@ internal sealed class Counter
     {
         _state = state;
         var overwrittenAt = HybridTimestamp.None;
+        var isDeleted = true;
         foreach (var head in state.Siblings)
         {
             if (head.IsTotal) continue;
             foreach (var tally in head.Part?.Tallies ?? []) Raise(_spent ??= [], tally);
             if (head.Type == ObjectType.Bytes && (Head is null || head.Timestamp >= Head.Timestamp)) Head = head;
             if (head is { Type: ObjectType.Bytes, IsTombstone: false }) ConsiderExpiry(head);
-            // Unlike a batch, a direct client write does no quorum read, so its replica may have lacked long-acknowledged
-            // increments.
+            isDeleted &= head.IsTombstone;
+            // The replica of a direct client write may have lacked earlier increments, which must not be added to its value.
             if (!head.Request.IsNone && head.Timestamp > overwrittenAt) overwrittenAt = head.Timestamp;
         }
+        // A delete removes only the increments that it has seen.
+        if (isDeleted) overwrittenAt = HybridTimestamp.None;
         foreach (var total in state.Siblings)
         {
             if (total.Part is not { IsTotal: true, Tallies: [var tally] }) continue;
@@ -91,20 +94,33 @@ internal sealed class Counter
     public Sibling Shown(Sibling head)
     {
         if (head == Head || !IsBase(head)) return head.With(null);
-        var count = NumberOf(head.Value.Span)!.Value;
-        foreach (var tally in All()) count += tally.Sum;
-        foreach (var tally in Replaced()) count -= tally.Sum;
+        var count = NumberOf(head.Value.Span)!.Value + UnreplacedSum();
         return Sibling.OfValue(head.Dot, TextOf(count)).With(default, head.Timestamp, head.ExpiresAt);
     }
 
-    /// <summary>Whether a counter is shown beside a later string, and a context lacks its base or an increment.</summary>
+    /// <summary>
+    /// Returns the increments that no write has replaced as a sibling of the strings, if a write that had not seen them has
+    /// replaced their base. Returns null if there are none, or if <see cref="Value"/> or <see cref="Shown"/> includes them.
+    /// </summary>
+    public Sibling? WithoutBase()
+    {
+        if (Value is not null || Head is null || BasesBesideHead().Length > 0) return null;
+        var totals = UnreplacedTotals();
+        if (totals.MaxBy(static total => total.Timestamp) is not { } latest) return null;
+
+        // A reader that shows one value must get a string, as it did before these increments arrived.
+        var strings = _state.Siblings.ToArray().Where(static one => one is { IsTotal: false, IsTombstone: false });
+        var latestString = strings.Select(static one => one.Timestamp.Value).DefaultIfEmpty().Max();
+        var stamp = new HybridTimestamp(Math.Min(latest.Timestamp.Value, Math.Max(latestString, 1) - 1));
+        var expiresAt = totals.MaxBy(static total => total.ExpirySetAt)!.ExpiresAt;
+        return Sibling.OfValue(latest.Dot, TextOf(UnreplacedSum())).With(default, stamp, expiresAt);
+    }
+
+    /// <summary>Whether a counter is shown beside a string, and a context lacks its base or an increment.</summary>
     public bool HasSiblingUnseenBy(VersionVector context)
     {
-        var replaced = Replaced();
-        var siblings = _state.Siblings.ToArray();
-        var bases = Array.FindAll(siblings, head => head != Head && IsBase(head));
-        var totals = Array.FindAll(siblings, total => total.IsTotal && !replaced.Contains(total.Part!.Tallies[0]));
-        return bases.Length > 0 && totals.Length > 0 && !bases.Concat(totals).All(one => context.Covers(one.Dot));
+        var totals = UnreplacedTotals();
+        return totals.Length > 0 && !BasesBesideHead().Concat(totals).All(one => context.Covers(one.Dot));
     }
 
     /// <summary>Returns the tallies that the heads record, without those that are spent only because of their time.</summary>
@@ -136,6 +152,25 @@ internal sealed class Counter
         && Int128.TryParse(text, NumberStyles.AllowLeadingSign, CultureInfo.InvariantCulture, out var number)
             ? number
             : null;
+
+    private Sibling[] BasesBesideHead() => Array.FindAll(_state.Siblings.ToArray(), head => head != Head && IsBase(head));
+
+    private Sibling[] UnreplacedTotals()
+    {
+        var replaced = Replaced();
+        return Array.FindAll(_state.Siblings.ToArray(), total => total.IsTotal && !IsIn(replaced, total.Part!.Tallies[0]));
+    }
+
+    private Int128 UnreplacedSum()
+    {
+        Int128 sum = 0;
+        foreach (var tally in All()) sum += tally.Sum;
+        foreach (var tally in Replaced()) sum -= tally.Sum;
+        return sum;
+    }
+
+    private static bool IsIn(List<Tally> tallies, Tally tally) =>
+        tallies.Exists(one => one.Name == tally.Name && one.Last.Counter >= tally.Last.Counter);
 
     private void ConsiderExpiry(Sibling sibling)
     {

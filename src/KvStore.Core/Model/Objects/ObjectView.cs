@@ -27,6 +27,7 @@ internal static class ObjectView
         }
         Sibling[] strings = [.. state.Siblings.ToArray().Where(static one => one is { IsTotal: false, Type: ObjectType.Bytes })
             .Select(counter.Shown)];
+        if (counter.WithoutBase() is { } increments) strings = [.. strings.Append(increments).OrderBy(static one => one.Dot)];
         return SiblingSet.Of(state.Context, strings.Length > 0 ? strings : [Sibling.Tombstone(state.Siblings[0].Dot)]);
     }
 

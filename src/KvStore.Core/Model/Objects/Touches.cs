@@ -18,11 +18,13 @@ internal static class Touches
     public static SiblingSet Apply(SiblingSet held, VersionVector clock, long expiresAt, HybridTimestamp stamp, long expiryTime)
     {
         var counter = !held.IsPlain && new Counter(held) is { Value: not null } counted ? counted : null;
+        var increments = held.IsPlain ? null : new Counter(held).WithoutBase();
+        var showsTotals = counter is not null || increments?.IsDeadAt(expiryTime) == false;
         foreach (var sibling in held.Siblings) stamp = stamp.After(sibling.ExpirySetAt);
         var siblings = held.Siblings.ToArray();
         foreach (ref var sibling in siblings.AsSpan())
         {
-            var isLive = sibling.IsTotal ? counter is not null
+            var isLive = sibling.IsTotal ? showsTotals
                 : sibling == counter?.Head ? !sibling.IsTombstone
                 : sibling.Type == ObjectType.Bytes && !sibling.IsDeadAt(expiryTime);
             if (isLive) sibling = sibling.WithExpiry(expiresAt, stamp);
