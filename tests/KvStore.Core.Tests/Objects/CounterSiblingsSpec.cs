@@ -121,6 +121,71 @@ public sealed class CounterSiblingsSpec
         Assert.Empty(Values());
     }
 
+    [Fact]
+    public void The_increments_of_two_leaders_add_to_a_number_that_was_written_between_them()
+    {
+        B.Merge(A.Run(IncrBy(5)));
+        A.Run(IncrBy(100));
+        B.Put("7", B.State);
+        var next = _primaries.All[2];
+        next.Merge(A.State);
+        next.Run(IncrBy(1));
+
+        Assert.Equal(["108"], Values());
+    }
+
+    [Theory]
+    [InlineData("10", "11")]
+    [InlineData(null, "1")]
+    public void A_string_stays_beside_a_counter_that_began_later(string? start, string count)
+    {
+        B.Merge(A.Run(IncrBy(5)));
+        B.Put("text", B.State);
+        A.Put(start);
+        A.Run(IncrBy(1));
+
+        Assert.Equal([count, "text"], Values());
+        Assert.Equal(count, A.Shown);
+    }
+
+    [Theory]
+    [InlineData(true, "new", "new text")]
+    [InlineData(true, null, "text")]
+    [InlineData(false, "new", "11 new")]
+    [InlineData(false, null, "11")]
+    public void A_write_replaces_only_the_counter_or_the_string_that_it_has_seen(bool sawCounter, string? value, string expected)
+    {
+        B.Put("text");
+        var text = B.State;
+        A.Put("10");
+        var counter = A.Run(IncrBy(1));
+        _primaries.Heal();
+
+        A.Put(value, sawCounter ? counter : text);
+
+        Assert.Equal(expected.Split(' '), Values());
+    }
+
+    [Fact]
+    public void A_base_stays_beside_a_later_number_that_takes_its_increments()
+    {
+        A.Put("1000");
+        A.Run(IncrBy(1));
+        B.Put("7");
+        A.Run(IncrBy(1));
+
+        Assert.Equal(["1000", "9"], Values());
+    }
+
+    [Fact]
+    public void Two_leaders_that_begin_one_counter_leave_no_sibling()
+    {
+        A.Run(IncrBy(1));
+        B.Run(IncrBy(2));
+
+        Assert.Equal(["3"], Values());
+    }
+
     /// <summary>Leaves "text" beside 100, and returns the state that the writer of the text has seen.</summary>
     private SiblingSet SeparateIncrementsFromBase()
     {

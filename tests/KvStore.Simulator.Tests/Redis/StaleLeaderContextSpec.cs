@@ -44,6 +44,30 @@ public sealed class StaleLeaderContextSpec
             }
         });
 
+    [Fact]
+    public void A_node_that_still_has_a_replaced_hash_accepts_a_write_of_the_string() => Run(
+        3, settings: UserSimulation.SlowHints, script: async (world, cluster) =>
+        {
+            var client = await cluster.Connect(0);
+            var contexts = new List<string>();
+            for (var key = 0; key < Keys; key++) await client.Expect(On("HSET # f 1", key), ":1");
+            await cluster.Nodes.Stop(2);
+            for (var key = 0; key < Keys; key++)
+            {
+                await client.Expect(On("SET # a", key), "+OK");
+                contexts.Add(FieldOf(await client.Ask(On("KV.GET #", key)), "context").Text);
+            }
+
+            await cluster.Nodes.Start(2);
+            await world.Delay(2 * Second);
+            for (var key = 0; key < Keys; key++)
+                Assert.NotEqual('-', (await client.Ask($"{On("KV.PUT # b", key)} CONTEXT {contexts[key]}")).Kind);
+
+            await world.Delay(60 * Second);
+            for (var key = 0; key < Keys; key++)
+                Assert.Equal(["b"], FieldOf(await client.Ask(On("KV.GET #", key)), "siblings").Texts);
+        });
+
     private static string On(string command, int key) => command.Replace("#", $"k{key}", StringComparison.Ordinal);
 
     private static RedisReply FieldOf(RedisReply map, string name) =>

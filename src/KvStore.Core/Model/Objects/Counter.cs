@@ -33,8 +33,8 @@ internal sealed class Counter
             // The replica of a direct client write may have lacked earlier increments, which must not be added to its value.
             if (!head.Request.IsNone && head.Timestamp > overwrittenAt) overwrittenAt = head.Timestamp;
         }
-        // A delete removes only the increments that it has seen.
-        if (isDeleted) overwrittenAt = HybridTimestamp.None;
+        // A delete removes only the increments that it has seen. A count that has gone on keeps its earlier increments too.
+        if (isDeleted || HasIncrementSince(overwrittenAt)) overwrittenAt = HybridTimestamp.None;
         foreach (var total in state.Siblings)
         {
             if (total.Part is not { IsTotal: true, Tallies: [var tally] }) continue;
@@ -98,6 +98,29 @@ internal sealed class Counter
         return Sibling.OfValue(head.Dot, TextOf(count)).With(default, head.Timestamp, head.ExpiresAt);
     }
 
+    /// <summary>Returns the <see cref="Value"/> as the latest string; null if there is none.</summary>
+    public Sibling? AsString() => Value is { } value
+        ? new Sibling(Latest!.Dot, TextOf(value), isTombstone: false)
+        {
+            Timestamp = SiblingView.Latest(_state)!.Timestamp, ExpiresAt = ExpiresAt,
+        }
+        : null;
+
+    /// <summary>
+    /// Whether a version is shown beside the <see cref="Value"/>. The base from which another leader began the same count is not.
+    /// </summary>
+    public bool IsBeside(Sibling version)
+    {
+        if (version == Head || version is not { IsTotal: false, IsTombstone: false, Type: ObjectType.Bytes }) return false;
+        var text = version.Value.Span;
+        var isSameBase = IsBase(version) && (text.SequenceEqual("0"u8) || text.SequenceEqual(Head!.Value.Span));
+        return !isSameBase;
+    }
+
+    /// <summary>Whether a context covers all that makes up the <see cref="Value"/>.</summary>
+    public bool IsSeenBy(VersionVector context) =>
+        _state.Discard(context).All(unseen => unseen.IsTombstone || IsBeside(unseen));
+
     /// <summary>
     /// Returns the increments that no write has replaced as a sibling of the strings, if a write that had not seen them has
     /// replaced their base. Returns null if there are none, or if <see cref="Value"/> or <see cref="Shown"/> includes them.
@@ -153,6 +176,15 @@ internal sealed class Counter
             ? number
             : null;
 
+    private bool HasIncrementSince(HybridTimestamp time)
+    {
+        foreach (var total in _state.Siblings)
+        {
+            if (total.IsTotal && total.Timestamp >= time && !IsIn(_spent, total.Part!.Tallies[0])) return true;
+        }
+        return false;
+    }
+
     private Sibling[] BasesBesideHead() => Array.FindAll(_state.Siblings.ToArray(), head => head != Head && IsBase(head));
 
     private Sibling[] UnreplacedTotals()
@@ -169,8 +201,11 @@ internal sealed class Counter
         return sum;
     }
 
-    private static bool IsIn(List<Tally> tallies, Tally tally) =>
-        tallies.Exists(one => one.Name == tally.Name && one.Last.Counter >= tally.Last.Counter);
+    private static bool IsIn(List<Tally>? tallies, Tally tally)
+    {
+        var index = IndexOf(tallies, tally);
+        return index >= 0 && tallies![index].Last.Counter >= tally.Last.Counter;
+    }
 
     private void ConsiderExpiry(Sibling sibling)
     {

@@ -9,25 +9,22 @@ namespace KvStore.Core.Objects;
 internal static class ObjectView
 {
     /// <summary>
-    /// Returns the visible content under the same clock: the head of an object with cells, a counter as one string, or the
-    /// strings. The last two are plain states. The result is for readers only, and must never be merged.
+    /// Returns the visible content under the same clock: the head of an object with cells, or the strings, of which
+    /// a counter is one. The latter is a plain state. The result is for readers only, and must never be merged.
     /// </summary>
     public static SiblingSet Flatten(SiblingSet state)
     {
         if (state.IsPlain) return state;
         if (HeadOf(state) is { } head) return SiblingSet.Wrap(state.Context, [head]);
         var counter = new Counter(state);
-        if (counter is { Value: { } value, Latest: { } latest })
+        if (counter.AsString() is { } count)
         {
-            var shown = new Sibling(latest.Dot, Counter.TextOf(value), isTombstone: false)
-            {
-                Timestamp = SiblingView.Latest(state)!.Timestamp, ExpiresAt = counter.ExpiresAt,
-            };
-            return SiblingSet.Wrap(state.Context, [shown]);
+            var beside = state.HeadCount > 1 ? Array.FindAll(state.Siblings.ToArray(), counter.IsBeside) : [];
+            return SiblingSet.Wrap(state.Context, Including(count, Array.ConvertAll(beside, static one => one.With(null))));
         }
         Sibling[] strings = [.. state.Siblings.ToArray().Where(static one => one is { IsTotal: false, Type: ObjectType.Bytes })
             .Select(counter.Shown)];
-        if (counter.WithoutBase() is { } increments) strings = [.. strings.Append(increments).OrderBy(static one => one.Dot)];
+        if (counter.WithoutBase() is { } increments) strings = Including(increments, strings);
         return SiblingSet.Of(state.Context, strings.Length > 0 ? strings : [Sibling.Tombstone(state.Siblings[0].Dot)]);
     }
 
@@ -61,4 +58,7 @@ internal static class ObjectView
             _ => latest,
         };
     }
+
+    private static Sibling[] Including(Sibling added, Sibling[] others) =>
+        others is [] ? [added] : [.. others.Append(added).OrderBy(static one => one.Dot)];
 }

@@ -36,19 +36,23 @@ internal static class ObjectWrites
             return Replace(held, context, version);
 
         var counter = new Counter(held);
-        if (counter.Value is null)
+        if (counter.AsString() is not { } count)
         {
             var keepsCounter = counter.HasSiblingUnseenBy(context);
             return keepsCounter ? AddBesideCounter(held, context, version) : Replace(held, context, version);
         }
-        if (version.IsTombstone) return SiblingSet.Wrap(held.Context.With(second), held.Siblings.ToArray()).With(held.Cells);
+        if (counter.IsSeenBy(context)) return Replace(held, context, version);
+        var hasSeenString = held.Siblings.ToArray().Any(one => counter.IsBeside(one) && context.Covers(one.Dot));
+        if (version.IsTombstone && !hasSeenString)
+            return SiblingSet.Wrap(held.Context.With(second), held.Siblings.ToArray()).With(held.Cells);
 
         // Increments that are stamped later than the new string would be added to it.
         var beside = AddBesideCounter(held, context, version);
         if (counter.CanBecomeSibling && new Counter(beside).Latest is null) return beside;
 
-        var count = ObjectView.Flatten(held).Siblings[0];
-        var written = Replace(held, context.Join(held.Context), version);
+        var written = Add(
+            held, context, version.With(ObjectPart.HeadOf(ObjectType.Bytes, HybridTimestamp.None, counter.All())),
+            stays: one => one.IsTotal || (counter.IsBeside(one) && !context.Covers(one.Dot)));
         return Replace(
             written, VersionVector.Empty, Sibling.OfValue(second, count.Value).With(default, count.Timestamp, count.ExpiresAt));
     }

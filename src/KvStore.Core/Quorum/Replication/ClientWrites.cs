@@ -104,19 +104,22 @@ internal sealed class ClientWrites(ReplicaOptions options, RequestTable requests
 
         // This replica was down, and lacks an acknowledged value. Unless the overwrite supersedes what the other primaries have
         // reported, a delete becomes that value's sibling, and the value returns. Any other write would discard increments.
-        if (write.VersionsRead is { } read)
-            held = SiblingSet.Sync(held, read, seen);
+        var known = write.VersionsRead is { } read ? SiblingSet.Sync(held, read, seen) : held;
+        if (write.IsOverwrite)
+            held = known;
+        else if (write.ObjectsRead is { } objects)
+            held = SiblingSet.Sync(held, objects, seen);
 
         // A put with a context is meant to replace strings. On a hash, it would delete all fields, even those that its client has
         // never seen.
         var refusesObjects = write.RefusesObjects || write.Mode != WriteMode.Overwrite;
-        if (refusesObjects && ObjectView.HeadOf(held)?.IsDeadAt(time.ExpiryTime) == false)
+        if (refusesObjects && ObjectView.HeadOf(known)?.IsDeadAt(time.ExpiryTime) == false)
         {
             // Until the other primaries' clocks are known, the object may in fact have expired, so the refusal is not final.
-            return time.IsExpiryUncertain(held) ? Refusal.NotReady : Refusal.WrongType;
+            return time.IsExpiryUncertain(known) ? Refusal.NotReady : Refusal.WrongType;
         }
 
-        // The read lacks the pages of a large object. Any cells that remain here are hidden or expired, so none need be kept.
+        // The read lacks the pages of a large object. Any cells that remain here are replaced, hidden or expired.
         if (write.VersionsRead is not null && !write.IsOverwrite)
             held = held.With(CellMap.None);
 

@@ -47,10 +47,11 @@ internal sealed record WriteRequest
     /// <summary>Whether another primary checks the write, which also needs a complete copy at the leader.</summary>
     public bool IsConditional { get; init; }
 
-    /// <summary>
-    /// The versions that the write has read from the primaries, or null. They may lack members, and for an overwrite values.
-    /// </summary>
+    /// <summary>The versions that the write has read from the primaries, or null. They may lack values and members.</summary>
     public SiblingSet? VersionsRead { get; init; }
+
+    /// <summary>The counters and collections among them, with their values. A write with a context merges only these.</summary>
+    public SiblingSet? ObjectsRead { get; init; }
 
     /// <summary>The versions that the client had seen.</summary>
     public CausalContext Context { get; init; } = CausalContext.None;

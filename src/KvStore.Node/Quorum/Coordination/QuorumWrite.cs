@@ -41,8 +41,6 @@ internal sealed class QuorumWrite(PreferenceList preferenceList, Quorum quorum, 
 
     private bool DeletesWithContext => Put is { Value: null, Mode: WriteMode.WithContext } && !write.Context.Seen.IsEmpty;
 
-    private bool IsOverwrite => WriteRequest.Overwrites(Put.Mode, write.Bucket.Conflicts, DeletesWithContext);
-
     public override void OnStart()
     {
         var check = ChooseCheck();
@@ -164,7 +162,8 @@ internal sealed class QuorumWrite(PreferenceList preferenceList, Quorum quorum, 
         Request = Put.Request,
         EarlierDot = _read?.EarlierDot,
         IsConditional = _isConditional,
-        VersionsRead = IsOverwrite ? _read?.Versions : _read?.Objects,
+        VersionsRead = _read?.Versions,
+        ObjectsRead = _read?.Objects,
         Term = Term,
         Deadline = Deadline,
         Value = Put.Value ?? default,
