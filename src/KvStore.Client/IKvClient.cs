@@ -1,3 +1,4 @@
+using System.Text.Json;
 using KvStore.Core.Buckets;
 
 namespace KvStore.Client;
@@ -14,6 +15,12 @@ public partial interface IKvClient
     /// <param name="options">The serializer, merge function and time to live; null for the defaults.</param>
     /// <exception cref="ArgumentException">The name or an option is invalid.</exception>
     IBucket<T> Bucket<T>(string name = "default", BucketOptions<T>? options = null);
+
+    /// <summary>Returns a typed handle to a table of documents. No request is sent until it is used.</summary>
+    /// <param name="name">The table's name.</param>
+    /// <param name="options">The conversion to JSON; null for <see cref="JsonSerializerOptions.Default"/>.</param>
+    ITable<T> Table<T>(string name, JsonSerializerOptions? options = null)
+        where T : class => throw NotImplementedMember.Of(this);
 
     /// <summary>Creates a bucket unless it exists. Any number of programs may call it at the same time.</summary>
     /// <param name="name">The bucket's name.</param>

@@ -1,7 +1,10 @@
+using System.Collections.Concurrent;
+using System.Text.Json;
 using Akka.Actor;
 using KvStore.Client.Connection;
 using KvStore.Client.Locking;
 using KvStore.Client.Requests;
+using KvStore.Client.Tables;
 using KvStore.Client.Typed;
 using KvStore.Core.Buckets;
 using KvStore.Core.Causality;
@@ -21,6 +24,17 @@ public sealed partial class KvClient : IKvClient
     private long _randomCount;
 
     internal LockTaker Locks { get; }
+
+    /// <summary>The keys of the tables that this client has used, by the tables' names.</summary>
+    internal ConcurrentDictionary<string, KnownTable> KnownTables { get; } = [];
+
+    /// <inheritdoc/>
+    public ITable<T> Table<T>(string name, JsonSerializerOptions? options = null)
+        where T : class
+    {
+        ArgumentException.ThrowIfNullOrEmpty(name);
+        return new TypedTable<T>(new TableRequests(this, name), options ?? JsonSerializerOptions.Default);
+    }
 
     /// <inheritdoc cref="IKvClient.Bucket"/>
     public Bucket<T> Bucket<T>(string name = "default", BucketOptions<T>? options = null) =>

@@ -43,8 +43,6 @@ public sealed partial class KvClient : IAsyncDisposable, IDisposable
     /// </summary>
     private static readonly TimeSpan EndsWithin = TimeSpan.FromMinutes(1);
 
-    private static readonly Config OwnSystem = ConfigurationFactory.FromResource<KvClient>("own-system.conf");
-
     private readonly ActorSystem _system;
     private readonly bool _ownsSystem;
     private readonly IActorRef _actor;
@@ -112,7 +110,7 @@ public sealed partial class KvClient : IAsyncDisposable, IDisposable
         var (wanted, contacts) = Checked(contactPoints, options);
         if (cancellationToken.IsCancellationRequested) return Task.FromCanceled<KvClient>(cancellationToken);
         return CallerContext.Without(() => ConnectAsync(
-            new KvClient(NewSystem(wanted), ownsSystem: true, wanted, contacts), contacts, cancellationToken));
+            new KvClient(OwnSystem.Create(wanted), ownsSystem: true, wanted, contacts), contacts, cancellationToken));
     }
 
     /// <summary>
@@ -137,7 +135,7 @@ public sealed partial class KvClient : IAsyncDisposable, IDisposable
     /// <exception cref="ArgumentException">A contact point or an option is invalid.</exception>
     /// <exception cref="ConfigurationException">A certificate or key file cannot be read.</exception>
     public static KvClient Create(IEnumerable<string> contactPoints, KvClientOptions? options = null) =>
-        Create(contactPoints, options, NewSystem);
+        Create(contactPoints, options, OwnSystem.Create);
 
     internal static KvClient Create(
         IEnumerable<string> contactPoints, KvClientOptions? options, Func<KvClientOptions, ActorSystem> newSystem)
@@ -328,34 +326,6 @@ public sealed partial class KvClient : IAsyncDisposable, IDisposable
 
     private static string ProtocolOf(ActorSystem system) =>
         ((ExtendedActorSystem)system).Provider.DefaultAddress is { HasGlobalScope: true } own ? own.Protocol : ContactPoint.Plain;
-
-    internal static ActorSystem NewSystem(KvClientOptions options)
-    {
-        try
-        {
-            return ActorSystem.Create("kv-client", OwnSystem.WithFallback(WithTls(options)));
-        }
-        catch (Exception problem) when (StartFailure.Of(problem) is ConfigurationException why)
-        {
-            throw new ConfigurationException(why.Message, problem);
-        }
-    }
-
-    private static Config WithTls(KvClientOptions options) => !options.UsesTls
-        ? Configuration
-        : ConfigurationFactory.ParseString($$"""
-            akka.remote.dot-netty.tcp {
-              enable-ssl = on
-              ssl.{{Transport.Tls.TlsHandshake.ApplicationSetting}} = on
-              {{(options.AuthorityFile is null
-                ? $"ssl.certificate {{ path = {Quoted(options.CertificateFile)}, password = \"\" }}"
-                : $"ssl.pem {{ ca = {Quoted(options.AuthorityFile)}, certificate = {Quoted(options.CertificateFile)}, "
-                    + $"key = {Quoted(options.KeyFile)} }}")}}
-            }
-            """).WithFallback(Configuration);
-
-    private static string Quoted(string? file) =>
-        file is null ? "\"\"" : $"\"{Path.GetFullPath(file).Replace("\\", "\\\\", StringComparison.Ordinal)}\"";
 
     private static async Task<KvClient> ConnectAsync(KvClient client, List<Address> contacts, CancellationToken cancelled)
     {

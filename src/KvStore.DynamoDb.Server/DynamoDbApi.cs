@@ -1,18 +1,20 @@
 using System.Collections.Frozen;
 using KvStore.Core.Accounts;
-using KvStore.DynamoDb.Server.Administration;
 using KvStore.DynamoDb.Server.Logins;
 using KvStore.DynamoDb.Server.Operations;
 using KvStore.DynamoDb.Server.Protocol;
 using KvStore.DynamoDb.Server.Statements;
 using KvStore.DynamoDb.Server.Streams;
+using KvStore.DynamoDb.Tables.Administration;
 using KvStore.DynamoDb.Tables.Errors;
+using KvStore.DynamoDb.Tables.Replies;
 using KvStore.DynamoDb.Tables.Transactions;
 using KvStore.DynamoDb.Tables.Validation;
 using KvStore.Node;
 using KvStore.Node.Accounts;
 using KvStore.Node.Memory;
 using KvStore.Node.Overload;
+using KvStore.Node.TableApi;
 using KvStore.Node.Tables;
 using Microsoft.AspNetCore.Http;
 
@@ -55,7 +57,9 @@ internal sealed class DynamoDbApi(
         .. new TransactionOperations(tables).All, .. new StreamOperations(tables).All, .. new RecordOperations(tables, time).All,
         new SingleStatement(tables).Operation, new StatementBatch(tables).Operation, new StatementTransaction(tables).Operation,
         .. new TagOperations(tables).All, .. new InactiveFeatures(tables).All,
-        .. new ContinuousBackups(tables, backups, protection ?? EchoedProtection.Refused).All, .. Unsupported.Operations,
+        .. new ContinuousBackups(tables, backups, protection ?? EchoedProtection.Refused).All,
+        .. Unsupported.Operations.Select(
+            one => new Operation(one.Name, Role.Read, _ => throw ProtocolErrors.UnknownOperation(one.Message))),
     ];
 
     public async Task Serve(HttpContext context)
@@ -111,7 +115,7 @@ internal sealed class DynamoDbApi(
         }
         var body = Encode(ref reply, charges, isRead);
         body.CompressFor(context);
-        ReplyWriter.Write(context.Response, reply.Error?.Status ?? StatusCodes.Status200OK, body);
+        ReplyWriter.Write(context.Response, (int?)reply.Error?.Status ?? StatusCodes.Status200OK, body);
         return (body, reply.Error?.Name);
     }
 
@@ -167,34 +171,8 @@ internal sealed class DynamoDbApi(
         };
         using var ticket = operation.Role == Role.Write ? await guard.AdmitWrite(body.Length) : null;
         charges.Ticket = ticket;
-        var reply = await (operation.Role == Role.Admin ? RunAudited(call, caller) : operation.Run(call));
+        var reply = await call.Run(accounts.Audit, caller);
         ticket?.EndAttempt(isServed: reply.Error is null);
         return (reply, call.IsRead);
-    }
-
-    private async Task<ApiReply> RunAudited(Call call, Caller caller)
-    {
-        var outcome = AuditOutcome.Unknown;
-        try
-        {
-            var reply = await call.Operation.Run(call);
-            outcome = AuditOutcome.Done;
-            return reply;
-        }
-        catch (TableException refusal) when (refusal.Error.Type != ErrorType.InternalServerError)
-        {
-            outcome = AuditOutcome.Refused;
-            throw;
-        }
-        catch (ProtocolException)
-        {
-            outcome = call.Table is null ? AuditOutcome.Refused : AuditOutcome.Denied;
-            throw;
-        }
-        finally
-        {
-            var detail = call.Table is null ? "" : $"table={call.Table}";
-            await accounts.Audit.Record(caller, call.Login, call.Operation.Name, detail, outcome);
-        }
     }
 }

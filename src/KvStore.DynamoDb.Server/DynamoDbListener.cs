@@ -1,19 +1,21 @@
 using System.Net;
 using Akka.Event;
-using KvStore.DynamoDb.Server.Administration;
 using KvStore.DynamoDb.Server.Protocol;
+using KvStore.DynamoDb.Tables;
+using KvStore.DynamoDb.Tables.Administration;
 using KvStore.DynamoDb.Tables.Errors;
+using KvStore.DynamoDb.Tables.Replies;
 using KvStore.Node;
 using KvStore.Node.Accounts;
 using KvStore.Node.Actors;
 using KvStore.Node.Health;
 using KvStore.Node.Memory;
 using KvStore.Node.Overload;
+using KvStore.Node.TableApi;
 using KvStore.Ports.Keys;
 using KvStore.Ports.Runtime;
 using KvStore.Ports.Settings;
 using KvStore.Ports.Web;
-using KvStore.Transport.Loop;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Server.Kestrel.Core;
 using Microsoft.Extensions.DependencyInjection;
@@ -31,8 +33,7 @@ internal sealed class DynamoDbListener : IRequestGuard
     private readonly NodeReadiness _readiness;
     private readonly LoginPort _port;
     private readonly DynamoDbApi _api;
-    private readonly AdmissionGate _admission;
-    private readonly IWorkQueue _queue;
+    private readonly TableAdmission _admission;
 
     private DynamoDbListener(KvNode node, DynamoDbListenerSettings settings, DynamoDbMetrics metrics)
     {
@@ -43,8 +44,7 @@ internal sealed class DynamoDbListener : IRequestGuard
             Origins = settings.Origins,
         };
         _port = new LoginPort("dynamodb", password: "", settings.AdmitsAnonymous);
-        _admission = node.Admission;
-        _queue = PortFailures.Get(node.Disk.ActorSystem).Queue;
+        _admission = new TableAdmission(node.Admission, PortFailures.Get(node.Disk.ActorSystem).Queue);
         _api = new DynamoDbApi(
             node.OpenTables(settings.WaitsForIndexes), node.Accounts, this, node.RequestMemory, metrics,
             ListenerRuntime.Machine.Time, () => node.Backups, ProtectionOf(node, settings));
@@ -103,7 +103,11 @@ internal sealed class DynamoDbListener : IRequestGuard
         {
             throw TableException.Serialization("The request's body is incomplete. Nothing was changed.");
         }
-        if (read.TryGet(out var body, out var problem)) return await _admission.Admit(_queue) ? body : throw Overloaded();
+        if (read.TryGet(out var body, out var problem))
+        {
+            await _admission.Admit();
+            return body;
+        }
         if (problem.Code == ValueBody.TooLarge) throw ProtocolErrors.TooLarge();
         throw problem == ValueBody.Busy
             ? ProtocolErrors.OutOfMemory()
@@ -111,15 +115,5 @@ internal sealed class DynamoDbListener : IRequestGuard
                 "Content-Range and any Content-Encoding but gzip are not supported. Nothing was changed. Omit them.");
     }
 
-    public async ValueTask<PortTicket?> AdmitWrite(int bytes)
-    {
-        if (bytes < PortTicket.LargeBytes) return null;
-        var ticket = new PortTicket(_admission, _queue);
-        var isAdmitted = await ticket.TakeBytes(bytes, _admission.LongWait);
-        if (isAdmitted) return ticket;
-        AdmissionGate.CountRefusal();
-        throw Overloaded();
-    }
-
-    private static TableException Overloaded() => new(new TableError(ErrorType.Throttling, AdmissionGate.Refusal));
+    public ValueTask<PortTicket?> AdmitWrite(int bytes) => _admission.AdmitWrite(bytes);
 }

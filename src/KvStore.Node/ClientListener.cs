@@ -8,6 +8,8 @@ using KvStore.Node.Clocks;
 using KvStore.Node.Coordinator;
 using KvStore.Node.Membership;
 using KvStore.Node.Overload;
+using KvStore.Node.TableApi;
+using KvStore.Node.Tables;
 using KvStore.Transport;
 using KvStore.Transport.Connections;
 using KvStore.Wire;
@@ -30,7 +32,7 @@ internal static class ClientListener
     /// </summary>
     private static readonly TimeSpan DrainTime = TimeSpan.FromSeconds(5);
 
-    public static void Open(ActorSystem system, Coordinators coordinators, NodeContext node)
+    public static void Open(ActorSystem system, Coordinators coordinators, ITableService tableService, NodeContext node)
     {
         var coordinator = coordinators.Actors[0];
         var cluster = node.Ring.Value!.Cluster;
@@ -38,11 +40,12 @@ internal static class ClientListener
         var failures = PortFailures.Get(system);
         var sender = ClientSender.Of(system, coordinators.Address, node.Admission, node.RequestMemory);
         var ports = node.Requests.Ports;
-        var admission = node.Clients = new ClientLogins(node.Accounts, coordinator, NewQueue, ports, node.Settings);
+        var tables = new ClientTables(tableService, sender, node.Admission, node.Accounts.Audit);
+        var admission = node.Clients = new ClientLogins(node.Accounts, coordinator, NewQueue, tables, ports, node.Settings);
         ExpireUnanswered(system, ports);
         var clock = NodeClock.Get(system);
         InProcessNode.Of(system).Clock = () => clock.Now;
-        ServeOwnClient(system, node, NewQueue());
+        ServeOwnClient(system, node, new ClientSession(NewQueue(), tables, ports, guard: null));
         if (connections is null && !system.Settings.HasCluster) return;
         var stopped = coordinator.WatchAsync();
         var text = new TextRequests(system) { Denials = ports.ClientKeys };
@@ -89,9 +92,8 @@ internal static class ClientListener
         message is ClientProtocol.GetRing or ClientProtocol.IClientRequest or ClientProtocol.ChangeBucket
             or AnnouncementProtocol.Watch;
 
-    private static void ServeOwnClient(ActorSystem system, NodeContext node, ClientQueue queue)
+    private static void ServeOwnClient(ActorSystem system, NodeContext node, ClientSession session)
     {
-        var session = new ClientSession(queue, node.Requests.Ports, guard: null);
         InProcessNode.Of(system).Register(new InProcessNode.Endpoint(node.Settings.Id, Connect, node.Settings.Shards));
 
         InProcessNode.Send Connect(IActorRef client)
@@ -121,6 +123,7 @@ internal static class ClientListener
         system.Scheduler.Advanced.ScheduleRepeatedly(WireLimits.MaxBudget, WireLimits.MaxBudget, () =>
         {
             ports.ClientKeys.ExpireUnanswered();
+            ports.ClientTables.ExpireUnanswered();
             ports.ClientJournals.ExpireUnanswered();
         });
 

@@ -7,12 +7,12 @@ namespace KvStore.Transport;
 /// </summary>
 internal static class CallerContext
 {
-    /// <summary>Starts work on this thread and lets its continuations run on any thread.</summary>
+    /// <summary>Starts work on this thread. Outside a <see cref="BlockingCall"/>, it continues on any thread.</summary>
     public static T Without<T>(Func<T> work)
     {
         ArgumentNullException.ThrowIfNull(work);
         var callers = SynchronizationContext.Current;
-        if (callers is null) return work();
+        if (callers is null or BlockingCall) return work();
         SynchronizationContext.SetSynchronizationContext(null);
         try
         {

@@ -236,6 +236,54 @@ public sealed partial class DotnetDocumentSpec(SmallCluster cluster) : IClassFix
     }
 
     [Fact]
+    public async Task The_recipe_of_documents_finds_an_order_by_its_key_and_by_an_index()
+    {
+        await using var client = await Connect();
+        var orders = client.Table<Order>("orders");
+        await orders.EnsureAsync(new TableSchema("Customer", "Number") { Indexes = [new("by-status", "Status", "Number")] });
+        await orders.PutAsync(new Order("anna", 1001, "open", 12.5m));
+
+        var paid = await orders.UpdateAsync(new("anna", 1001), $"SET Status = {"paid"}", $"Status = {"open"}");
+        Console.WriteLine(paid is null ? "not open" : $"paid {paid.Total}");
+
+        var newest = await orders.QueryAsync($"Customer = {"anna"}", new() { IsDescending = true, Limit = 20 });
+        foreach (var order in newest.Items) Console.WriteLine($"{order.Number} is {order.Status}");
+        Printed("paid 12.5", "1001 is paid");
+        await HangGuard.Until(IsIndexed, "the index has the order");
+
+        async Task<bool> IsIndexed()
+        {
+            var toShip = await orders.QueryAsync($"Status = {"paid"}", new() { Index = "by-status" });
+            return toShip.Items.Count == 1;
+        }
+    }
+
+    [Fact]
+    public async Task The_example_of_a_table_sells_a_product_and_reads_all_pages()
+    {
+        await using var client = await Connect();
+        var products = client.Table<Product>("products");
+        await products.EnsureAsync(new TableSchema(PartitionKey: "Category", SortKey: "Name"));
+        await products.PutAsync(new Product("drinks", "tea", Stock: 3));
+        var tea = await products.GetAsync(new("drinks", "tea"));
+        Assert.Equal(3, tea!.Stock);
+
+        var count = 2;
+        var sold = await products.UpdateAsync(new("drinks", "tea"), $"SET Stock = Stock - {count}", $"Stock >= {count}");
+        Console.WriteLine(sold is null ? "not enough" : $"{sold.Stock} left");
+
+        var query = new TableQuery { Limit = 20 };
+        do
+        {
+            var page = await products.QueryAsync($"Category = {"drinks"} AND begins_with(Name, {"t"})", query);
+            foreach (var product in page.Items) Console.WriteLine(product.Name);
+            query = query with { Cursor = page.Cursor };
+        }
+        while (query.Cursor is not null);
+        Printed("1 left", "tea");
+    }
+
+    [Fact]
     public async Task The_recipe_of_a_rate_limit_allows_a_first_request()
     {
         await using var client = await Connect();
@@ -272,12 +320,13 @@ public sealed partial class DotnetDocumentSpec(SmallCluster cluster) : IClassFix
     [Theory]
     [InlineData("dotnet.md")]
     [InlineData("dotnet-recipes.md")]
+    [InlineData("dotnet-tables.md")]
     public void The_tested_examples_match_the_manual(string name)
     {
         var hosting = Path.Combine(Path.GetDirectoryName(Here())!, "..", "KvStore.Hosting.Tests");
         string[] others = ["ClientServicesSpec.cs", "DistributedCacheSpec.cs", "DataProtectionSpec.cs"];
         var specs = others.Select(file => Path.Combine(hosting, file)).Append(Here());
-        var here = specs.SelectMany(File.ReadAllLines).Select(line => line.Trim()).ToHashSet();
+        var here = specs.SelectMany(File.ReadAllLines).Select(line => line.Trim().Replace("private sealed ", "")).ToHashSet();
         var page = File.ReadAllText(Path.Combine(Path.GetDirectoryName(Here())!, "..", "..", "docs", "clients", name));
         var shown = Program().Matches(page).SelectMany(program => program.Groups[1].Value.Split('\n'))
             .Select(line => Addresses().Replace(line.Trim(), "nodes"))
@@ -401,4 +450,8 @@ public sealed partial class DotnetDocumentSpec(SmallCluster cluster) : IClassFix
 
         public void WriteLine(object? line) => Lines.Add($"{line}");
     }
+
+    private sealed record Order(string Customer, int Number, string Status, decimal Total);
+
+    private sealed record Product(string Category, string Name, int Stock);
 }

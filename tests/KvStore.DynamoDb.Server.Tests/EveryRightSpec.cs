@@ -1,6 +1,7 @@
 using KvStore.Core.Accounts;
-using KvStore.DynamoDb.Server.Operations;
+using KvStore.DynamoDb.Tables.Administration;
 using KvStore.Node.Accounts;
+using KvStore.Node.TableApi;
 
 namespace KvStore.DynamoDb.Server.Tests;
 

@@ -1,6 +1,7 @@
 using System.IO.Compression;
 using System.Text;
 using KvStore.Core.Accounts;
+using KvStore.DynamoDb.Tables;
 
 namespace KvStore.DynamoDb.Server.Tests;
 

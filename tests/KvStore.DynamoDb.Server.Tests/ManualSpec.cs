@@ -1,7 +1,8 @@
 using System.Text.RegularExpressions;
 using KvStore.DynamoDb.Server.Logins;
-using KvStore.DynamoDb.Server.Operations;
 using KvStore.DynamoDb.Server.Streams;
+using KvStore.DynamoDb.Tables;
+using KvStore.DynamoDb.Tables.Administration;
 using KvStore.Node.Memory;
 using static KvStore.Manual.LimitsPage;
 

@@ -1,7 +1,7 @@
 using System.Net;
-using KvStore.DynamoDb.Server.Protocol;
 using KvStore.Node.Memory;
 using KvStore.Node.Overload;
+using KvStore.Node.TableApi;
 using KvStore.Transport.Loop;
 
 namespace KvStore.DynamoDb.Server.Tests;

@@ -1,5 +1,5 @@
 using System.Text.Json;
-using KvStore.DynamoDb.Server.Administration;
+using KvStore.DynamoDb.Tables.Administration;
 using KvStore.DynamoDb.Tables.Errors;
 
 namespace KvStore.DynamoDb.Server.Tests;

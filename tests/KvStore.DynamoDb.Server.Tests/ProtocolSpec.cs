@@ -1,5 +1,6 @@
 using System.Text;
 using KvStore.DynamoDb.Server.Protocol;
+using KvStore.DynamoDb.Tables;
 using KvStore.Node.Settings;
 
 namespace KvStore.DynamoDb.Server.Tests;

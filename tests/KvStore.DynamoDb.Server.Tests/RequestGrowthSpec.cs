@@ -1,6 +1,6 @@
 using System.Text;
 using System.Text.Json;
-using KvStore.DynamoDb.Server.Administration;
+using KvStore.DynamoDb.Tables.Administration;
 using KvStore.DynamoDb.Tables.Errors;
 using KvStore.DynamoDb.Tables.PartiQL;
 using KvStore.DynamoDb.Tables.Requests;

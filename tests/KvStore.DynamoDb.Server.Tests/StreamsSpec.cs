@@ -1,5 +1,6 @@
 using System.Text.Json.Nodes;
 using KvStore.DynamoDb.Server.Streams;
+using KvStore.DynamoDb.Tables.Administration;
 
 namespace KvStore.DynamoDb.Server.Tests;
 

@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using System.Text.Json.Nodes;
+using KvStore.DynamoDb.Tables;
 
 namespace KvStore.DynamoDb.Server.Tests;
 

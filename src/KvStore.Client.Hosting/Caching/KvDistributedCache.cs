@@ -21,18 +21,21 @@ namespace KvStore.Client.Hosting.Caching;
 /// </summary>
 internal sealed class KvDistributedCache(KvClient client, KvStoreCacheOptions settings) : IBufferDistributedCache
 {
+    /// <summary>The time in which a request that has timed out can report the cause.</summary>
+    private static readonly TimeSpan Grace = TimeSpan.FromMilliseconds(500);
+
     private readonly BucketName _bucket =
         CheckedArguments.BucketOf(settings.Bucket, $"{nameof(KvStoreCacheOptions)}.{nameof(settings.Bucket)}");
 
     private readonly string _prefix = settings.KeyPrefix;
 
-    public byte[]? Get(string key) => GetAsync(key).GetAwaiter().GetResult();
+    public byte[]? Get(string key) => Block(token => GetAsync(key, token)).Result;
 
     public Task<byte[]?> GetAsync(string key, CancellationToken token = default) =>
         CallerContext.Without(async () => (await Read(NameOf(key), token))?.ToArray());
 
     public bool TryGet(string key, IBufferWriter<byte> destination) =>
-        TryGetAsync(key, destination).AsTask().GetAwaiter().GetResult();
+        Block(token => TryGetAsync(key, destination, token).AsTask()).Result;
 
     public ValueTask<bool> TryGetAsync(string key, IBufferWriter<byte> destination, CancellationToken token = default)
     {
@@ -46,7 +49,7 @@ internal sealed class KvDistributedCache(KvClient client, KvStoreCacheOptions se
     }
 
     public void Set(string key, byte[] value, DistributedCacheEntryOptions options) =>
-        SetAsync(key, value, options).GetAwaiter().GetResult();
+        Block(token => SetAsync(key, value, options, token), writes: true);
 
     public Task SetAsync(string key, byte[] value, DistributedCacheEntryOptions options, CancellationToken token = default)
     {
@@ -55,7 +58,7 @@ internal sealed class KvDistributedCache(KvClient client, KvStoreCacheOptions se
     }
 
     public void Set(string key, ReadOnlySequence<byte> value, DistributedCacheEntryOptions options) =>
-        SetAsync(key, value, options).AsTask().GetAwaiter().GetResult();
+        Block(token => SetAsync(key, value, options, token).AsTask(), writes: true);
 
     public ValueTask SetAsync(
         string key, ReadOnlySequence<byte> value, DistributedCacheEntryOptions options, CancellationToken token = default)
@@ -75,7 +78,7 @@ internal sealed class KvDistributedCache(KvClient client, KvStoreCacheOptions se
         }));
     }
 
-    public void Refresh(string key) => RefreshAsync(key).GetAwaiter().GetResult();
+    public void Refresh(string key) => Block(token => RefreshAsync(key, token), writes: true);
 
     public Task RefreshAsync(string key, CancellationToken token = default) => CallerContext.Without(async () =>
     {
@@ -92,13 +95,27 @@ internal sealed class KvDistributedCache(KvClient client, KvStoreCacheOptions se
         if (life > 0) (await Extend(name, start, life.Value, token)).ValueOrThrow();
     });
 
-    public void Remove(string key) => RemoveAsync(key).GetAwaiter().GetResult();
+    public void Remove(string key) => Block(token => RemoveAsync(key, token), writes: true);
 
     public Task RemoveAsync(string key, CancellationToken token = default) => CallerContext.Without(async () =>
     {
         var name = NameOf(key);
         await Write(name, ObjectCalls.Of("DEL", name.Key), token);
     });
+
+    /// <summary>Runs a call on this thread. Returns its task if it has succeeded, and throws otherwise.</summary>
+    private TTask Block<TTask>(Func<CancellationToken, TTask> call, bool writes = false)
+        where TTask : Task
+    {
+        var ended = BlockingCall.Run(call, client.Options.RequestTimeout + Grace);
+        if (ended.IsCanceled)
+            throw ResultExtensions.Failure(
+                writes ? WriteStatus.Unknown : WriteStatus.NotDone,
+                $"No reply arrived in time. {(writes ? "The change may have been applied" : "Nothing was changed")}. "
+                + "Check the cluster, and whether this program's thread pool is exhausted.");
+        ended.GetAwaiter().GetResult();
+        return ended;
+    }
 
     private BucketKey NameOf(string key)
     {

@@ -16,7 +16,7 @@ internal sealed class SharedClients(ActorSystem system) : IExtension
     public KvClient Local => _local.Value;
 
     /// <summary>Creates the actor system for the client of a separate cluster. A simulation replaces it.</summary>
-    public Func<KvClientOptions, ActorSystem> NewSystem { get; set; } = KvClient.NewSystem;
+    public Func<KvClientOptions, ActorSystem> NewSystem { get; set; } = OwnSystem.Create;
 
     public static SharedClients Of(ActorSystem system) => system.WithExtension<SharedClients, Provider>();
 

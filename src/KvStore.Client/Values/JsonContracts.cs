@@ -23,6 +23,8 @@ internal sealed class JsonContracts
         Options = new JsonSerializerOptions(given)
         {
             IncludeFields = true,
+            // A table does not keep the order of an item's attributes.
+            AllowOutOfOrderMetadataProperties = true,
             TypeInfoResolver = resolver?.WithAddedModifier(MemberSetters.AddTo).WithAddedModifier(StackOrder.AddTo),
         };
         Options.Converters.Add(new BigIntegerConverter());

@@ -1,6 +1,6 @@
 using KvStore.Core.Accounts;
-using KvStore.DynamoDb.Server.Protocol;
 using KvStore.DynamoDb.Tables.Errors;
+using KvStore.DynamoDb.Tables.Replies;
 using KvStore.Node.Accounts;
 
 namespace KvStore.DynamoDb.Server.Logins;

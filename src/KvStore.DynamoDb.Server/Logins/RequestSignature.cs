@@ -2,7 +2,7 @@ using System.Globalization;
 using System.Runtime.CompilerServices;
 using System.Security.Cryptography;
 using System.Text;
-using KvStore.DynamoDb.Server.Protocol;
+using KvStore.DynamoDb.Tables.Replies;
 using Microsoft.AspNetCore.Http;
 
 namespace KvStore.DynamoDb.Server.Logins;

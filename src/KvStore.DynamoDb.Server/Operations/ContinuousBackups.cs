@@ -1,10 +1,11 @@
 using KvStore.Core.Accounts;
-using KvStore.DynamoDb.Server.Administration;
-using KvStore.DynamoDb.Server.Protocol;
+using KvStore.DynamoDb.Tables.Administration;
 using KvStore.DynamoDb.Tables.Definitions;
 using KvStore.DynamoDb.Tables.Errors;
+using KvStore.DynamoDb.Tables.Replies;
 using KvStore.DynamoDb.Tables.Validation;
 using KvStore.Node;
+using KvStore.Node.TableApi;
 using KvStore.Node.Tables;
 
 namespace KvStore.DynamoDb.Server.Operations;

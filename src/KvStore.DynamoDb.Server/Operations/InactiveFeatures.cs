@@ -1,7 +1,9 @@
 using System.Text.Json.Nodes;
 using KvStore.Core.Accounts;
-using KvStore.DynamoDb.Server.Administration;
-using KvStore.DynamoDb.Server.Protocol;
+using KvStore.DynamoDb.Tables;
+using KvStore.DynamoDb.Tables.Administration;
+using KvStore.DynamoDb.Tables.Replies;
+using KvStore.Node.TableApi;
 using KvStore.Node.Tables;
 
 namespace KvStore.DynamoDb.Server.Operations;

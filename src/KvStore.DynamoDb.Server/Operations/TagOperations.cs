@@ -1,8 +1,9 @@
 using KvStore.Core.Accounts;
-using KvStore.DynamoDb.Server.Administration;
-using KvStore.DynamoDb.Server.Protocol;
+using KvStore.DynamoDb.Tables.Administration;
 using KvStore.DynamoDb.Tables.Errors;
+using KvStore.DynamoDb.Tables.Replies;
 using KvStore.DynamoDb.Tables.Validation;
+using KvStore.Node.TableApi;
 using KvStore.Node.Tables;
 
 namespace KvStore.DynamoDb.Server.Operations;

@@ -1,7 +1,8 @@
 using KvStore.Core.Accounts;
-using KvStore.DynamoDb.Server.Protocol;
+using KvStore.DynamoDb.Tables.Replies;
 using KvStore.DynamoDb.Tables.Requests;
 using KvStore.DynamoDb.Tables.Validation;
+using KvStore.Node.TableApi;
 using KvStore.Node.Tables;
 
 namespace KvStore.DynamoDb.Server.Operations;

@@ -1,7 +1,9 @@
 using System.Buffers.Binary;
 using System.IO.Compression;
 using System.IO.Hashing;
+using KvStore.DynamoDb.Tables;
 using KvStore.DynamoDb.Tables.Errors;
+using KvStore.DynamoDb.Tables.Replies;
 using KvStore.Node.Memory;
 using Microsoft.AspNetCore.Http;
 

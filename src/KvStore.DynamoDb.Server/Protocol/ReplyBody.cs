@@ -1,4 +1,5 @@
 using System.Buffers;
+using KvStore.Node.TableApi;
 using Microsoft.AspNetCore.Http;
 
 namespace KvStore.DynamoDb.Server.Protocol;

@@ -1,7 +1,9 @@
 using System.Globalization;
 using System.IO.Hashing;
 using System.Text.Json;
+using KvStore.DynamoDb.Tables.Replies;
 using KvStore.DynamoDb.Tables.Values;
+using KvStore.Node.TableApi;
 using Microsoft.AspNetCore.Http;
 
 namespace KvStore.DynamoDb.Server.Protocol;

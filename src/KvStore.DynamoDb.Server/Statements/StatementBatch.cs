@@ -1,12 +1,12 @@
 using System.Text.Json;
 using KvStore.Core.Accounts;
-using KvStore.DynamoDb.Server.Operations;
-using KvStore.DynamoDb.Server.Protocol;
 using KvStore.DynamoDb.Tables.Definitions;
 using KvStore.DynamoDb.Tables.Errors;
 using KvStore.DynamoDb.Tables.PartiQL;
+using KvStore.DynamoDb.Tables.Replies;
 using KvStore.DynamoDb.Tables.Requests;
 using KvStore.DynamoDb.Tables.Values;
+using KvStore.Node.TableApi;
 using KvStore.Node.Tables;
 
 namespace KvStore.DynamoDb.Server.Statements;

@@ -1,8 +1,8 @@
-using KvStore.DynamoDb.Server.Operations;
 using KvStore.DynamoDb.Tables.Definitions;
 using KvStore.DynamoDb.Tables.Errors;
 using KvStore.DynamoDb.Tables.PartiQL;
 using KvStore.DynamoDb.Tables.Requests;
+using KvStore.Node.TableApi;
 using KvStore.Node.Tables;
 
 namespace KvStore.DynamoDb.Server.Statements;

@@ -1,9 +1,9 @@
 using KvStore.Core.Accounts;
-using KvStore.DynamoDb.Server.Operations;
-using KvStore.DynamoDb.Server.Protocol;
 using KvStore.DynamoDb.Tables.Errors;
 using KvStore.DynamoDb.Tables.PartiQL;
+using KvStore.DynamoDb.Tables.Replies;
 using KvStore.DynamoDb.Tables.Requests;
+using KvStore.Node.TableApi;
 using KvStore.Node.Tables;
 
 namespace KvStore.DynamoDb.Server.Statements;

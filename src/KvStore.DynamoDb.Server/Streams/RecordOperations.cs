@@ -1,11 +1,11 @@
 using System.Text.Json;
 using KvStore.Core.Accounts;
-using KvStore.DynamoDb.Server.Operations;
-using KvStore.DynamoDb.Server.Protocol;
 using KvStore.DynamoDb.Tables;
 using KvStore.DynamoDb.Tables.Errors;
+using KvStore.DynamoDb.Tables.Replies;
 using KvStore.DynamoDb.Tables.Streams;
 using KvStore.DynamoDb.Tables.Validation;
+using KvStore.Node.TableApi;
 using KvStore.Node.Tables;
 
 namespace KvStore.DynamoDb.Server.Streams;

@@ -1,14 +1,15 @@
 using System.Text.Json.Nodes;
 using KvStore.Core.Accounts;
-using KvStore.DynamoDb.Server.Administration;
-using KvStore.DynamoDb.Server.Operations;
-using KvStore.DynamoDb.Server.Protocol;
+using KvStore.DynamoDb.Tables;
+using KvStore.DynamoDb.Tables.Administration;
 using KvStore.DynamoDb.Tables.Definitions;
 using KvStore.DynamoDb.Tables.Errors;
+using KvStore.DynamoDb.Tables.Replies;
 using KvStore.DynamoDb.Tables.Streams;
 using KvStore.DynamoDb.Tables.Validation;
+using KvStore.Node.TableApi;
 using KvStore.Node.Tables;
-using static KvStore.DynamoDb.Server.Protocol.ReplyJson;
+using static KvStore.DynamoDb.Tables.Replies.ReplyJson;
 
 namespace KvStore.DynamoDb.Server.Streams;
 

@@ -4,7 +4,7 @@ using KvStore.Core.Identity;
 using KvStore.Core.Journals;
 using KvStore.Core.PartitionLogs;
 using KvStore.Core.SortedRows;
-using KvStore.DynamoDb.Server.Administration;
+using KvStore.DynamoDb.Tables.Administration;
 using KvStore.DynamoDb.Tables.Errors;
 using KvStore.DynamoDb.Tables.Restoring;
 using KvStore.Http.Contracts.Outcomes;

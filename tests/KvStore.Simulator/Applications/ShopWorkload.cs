@@ -4,8 +4,8 @@ using KvStore.Simulator.Worlds;
 namespace KvStore.Simulator.Applications;
 
 /// <summary>
-/// Uses the typed API as a shop does: it edits one cart, sells from one stock, and places orders in transactions across
-/// partitions. Each call has its own number, so the final state shows whether it was applied.
+/// Uses the typed API as a shop does: it edits one cart, sells from one stock, places orders in transactions across
+/// partitions, and appends to one document. Each call has its own number, so the final state shows whether it was applied.
 /// </summary>
 internal sealed class ShopWorkload(World world) : IApplicationWorkload
 {
@@ -17,6 +17,7 @@ internal sealed class ShopWorkload(World world) : IApplicationWorkload
     private readonly List<(Call Kind, WriteStatus Status)> _calls = [];
     private readonly List<long> _sold = [];
     private readonly Dictionary<Application, TimeSpan> _succeededAt = [];
+    private bool _hasProduct;
 
     private enum Call
     {
@@ -24,6 +25,7 @@ internal sealed class ShopWorkload(World world) : IApplicationWorkload
         Sale,
         Order,
         StrongOrder,
+        Review,
     }
 
     public int Operations => _calls.Count(call => call.Status == WriteStatus.Done);
@@ -48,9 +50,16 @@ internal sealed class ShopWorkload(World world) : IApplicationWorkload
         IKvClient client = reader.Client;
         var violations = new List<string>();
         var cart = await client.Bucket(options: Union).GetAsync("shop:cart") ?? [];
+        var reviews = _hasProduct ? (await ProductsOf(client).GetAsync("tea"))?.Reviews ?? [] : [];
+        if (reviews.Distinct().Count() < reviews.Length) violations.Add($"repeated update: {string.Join(", ", reviews)}");
         foreach (var (number, (kind, status)) in _calls.Index().Where(call => call.Item.Kind != Call.Sale))
         {
-            bool[] effects = kind == Call.Edit ? [cart.Contains(number)] : await EffectsOfOrder(client, BucketOf(kind), number);
+            bool[] effects = kind switch
+            {
+                Call.Edit => [cart.Contains(number)],
+                Call.Review => [reviews.Contains(number)],
+                _ => await EffectsOfOrder(client, BucketOf(kind), number),
+            };
             var isAllowed = status == WriteStatus.Unknown || effects[0] == (status == WriteStatus.Done);
             if (!isAllowed || effects.Distinct().Count() > 1)
                 violations.Add($"wrong outcome: {kind} {number} was {status}, and its effects are {string.Join(", ", effects)}");
@@ -64,6 +73,8 @@ internal sealed class ShopWorkload(World world) : IApplicationWorkload
     }
 
     private static string BucketOf(Call order) => order == Call.StrongOrder ? Strong : "default";
+
+    private static ITable<Product> ProductsOf(IKvClient client) => client.Table<Product>("products");
 
     private static async Task<WriteStatus> StatusOf(Task call)
     {
@@ -101,6 +112,7 @@ internal sealed class ShopWorkload(World world) : IApplicationWorkload
     {
         Call.Edit => Edit(client.Bucket(options: Union), number),
         Call.Sale => Sell(client.Bucket<int>(Strong)),
+        Call.Review => Review(ProductsOf(client), number),
         _ => Order(client, BucketOf(kind), number),
     };
 
@@ -109,4 +121,18 @@ internal sealed class ShopWorkload(World world) : IApplicationWorkload
         var sale = await counts.IncrementAsync("shop:sold", 1, new() { Maximum = Stock });
         if (sale.IsApplied) _sold.Add(sale.Value);
     }
+
+    private async Task Review(ITable<Product> products, int number)
+    {
+        if (!_hasProduct)
+        {
+            await products.EnsureAsync(new TableSchema(nameof(Product.Name)));
+            await products.TryAddAsync(new Product("tea", []));
+            _hasProduct = true;
+        }
+        int[] added = [number];
+        await products.UpdateAsync("tea", $"SET Reviews = list_append(Reviews, {added})");
+    }
+
+    private sealed record Product(string Name, int[] Reviews);
 }

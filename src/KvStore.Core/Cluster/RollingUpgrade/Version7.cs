@@ -31,6 +31,9 @@ internal static class Version7
     /// <summary>Whether a key's expiry can be extended on the condition that its value is unchanged.</summary>
     public static bool RenewsConditionally(int level) => IsReached(level);
 
+    /// <summary>Whether every node runs the operations of .NET clients on tables.</summary>
+    public static bool ServesTablesToClients(int level) => IsReached(level);
+
     /// <summary>Whether an increment can be refused because it would discard a sibling.</summary>
     public static bool ChecksIncrements(int level) => IsReached(level);
 

@@ -12,6 +12,9 @@ internal enum InvocationKind
     /// <summary>A client's transaction on any keys, which the receiving node divides. A command follows the format.</summary>
     Spanning,
     Evict,
+
+    /// <summary>A client's operation on a table, which the receiving node runs.</summary>
+    Table,
 }
 
 /// <summary>The first byte of each encoding of a request to a leader. A number is never reused.</summary>
@@ -19,7 +22,7 @@ internal static class InvocationFormat
 {
     public const byte Command = 1, Restore = 0x52, RestoreWithObjects = 0x53, Rows = 0x54, TransactionStep = 0x55;
 
-    public const byte Spanning = 0x56, Evict = 0x57;
+    public const byte Spanning = 0x56, Evict = 0x57, Table = 0x58;
 
     /// <summary>The kind of the row request that decides transactions.</summary>
     private const byte Decide = 17;
@@ -37,6 +40,7 @@ internal static class InvocationFormat
         [TransactionStep, ..] => InvocationKind.TransactionStep,
         [Spanning, ..] => InvocationKind.Spanning,
         [Evict, ..] => InvocationKind.Evict,
+        [Table, ..] => InvocationKind.Table,
         _ => InvocationKind.Unknown,
     };
 }

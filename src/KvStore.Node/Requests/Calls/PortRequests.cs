@@ -20,10 +20,12 @@ internal sealed class PortRequests
 
     public RequestTally ClientKeys { get; } = new("client", Keys);
 
+    public RequestTally ClientTables { get; } = new("client", Tables);
+
     public RequestTally ClientJournals { get; } = new("client", Journals);
 
     public RequestTally ConsoleJournals { get; } = new("console", Journals);
 
     public IReadOnlyList<RequestTally> All =>
-        [Resp, HttpKeys, HttpTables, HttpJournals, DynamoDb, ClientKeys, ClientJournals, ConsoleJournals];
+        [Resp, HttpKeys, HttpTables, HttpJournals, DynamoDb, ClientKeys, ClientTables, ClientJournals, ConsoleJournals];
 }

@@ -24,6 +24,8 @@ internal sealed class ClientGuard(Login login, Caller caller, AuditLog audit)
 
     public Login Login => login;
 
+    public Caller Caller => caller;
+
     /// <summary>Returns the request as it may run, or null after it has refused it.</summary>
     public IWireMessage? Authorize(IWireMessage request, ClientReply replyTo)
     {

@@ -97,6 +97,8 @@ internal static class ClientRules
     {
         if (run.Kind == InvocationKind.Restore) return Need(login, Access.Of(Role.Admin));
         if (run.Kind == InvocationKind.Rows) return RefusalOfRows(login, run);
+        // The right for the table is checked when the request has been parsed.
+        if (run.Kind == InvocationKind.Table) return Need(login, Access.Of(Role.Read));
         var command = run.Kind == InvocationKind.Spanning ? run.Invocation[1..] : run.Invocation;
         if (CommandRights.Authorize(login.Rights, login.Account, run.Key, command, out var toSend) is { } refusal)
             return refusal.Denial == Denial.None ? refusal.Message : DenialText.OfRequest(refusal.Message);

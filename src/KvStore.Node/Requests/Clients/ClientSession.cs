@@ -1,5 +1,6 @@
 using KvStore.Core.Calls;
 using KvStore.Core.Identity;
+using KvStore.Node.Accounts;
 using KvStore.Node.Calls;
 using KvStore.Node.Memory;
 using KvStore.Wire;
@@ -11,23 +12,31 @@ namespace KvStore.Node.Clients;
 /// Thread-safe.
 /// </summary>
 /// <param name="queue">The client's queue.</param>
+/// <param name="tables">Runs its operations on tables.</param>
 /// <param name="requests">Counts the outcomes.</param>
 /// <param name="guard">The client's rights; null for the client in the node's own actor system, which needs no login.</param>
-internal sealed class ClientSession(ClientQueue queue, PortRequests requests, ClientGuard? guard)
+internal sealed class ClientSession(ClientQueue queue, IClientTables tables, PortRequests requests, ClientGuard? guard)
 {
     /// <summary>Is cancelled when the client's login is revoked.</summary>
     public CancellationToken Revoked => guard?.Login.Revoked ?? CancellationToken.None;
 
     /// <summary>The only rows that a client may use are those of journals.</summary>
     public static RequestTally TallyOf(PortRequests requests, IWireMessage request) =>
-        request is ClientProtocol.RunCommand { Kind: InvocationKind.Rows } ? requests.ClientJournals : requests.ClientKeys;
+        (request as ClientProtocol.RunCommand)?.Kind switch
+        {
+            InvocationKind.Rows => requests.ClientJournals,
+            InvocationKind.Table => requests.ClientTables,
+            _ => requests.ClientKeys,
+        };
 
     public void Submit(IWireMessage request, IClientChannel client, ClientMemory.RequestCharge? bytes = null)
     {
         var tally = request is ClientProtocol.IClientRequest ? TallyOf(requests, request) : null;
         var replyTo = new ClientReply(client, tally, bytes);
         var allowed = guard is null ? request : guard.Authorize(request, replyTo);
-        if (allowed is not null) queue.Submit(allowed, replyTo);
+        if (allowed is ClientProtocol.RunCommand { Kind: InvocationKind.Table } call)
+            tables.Start(call, guard?.Login ?? Login.Node, guard?.Caller, replyTo);
+        else if (allowed is not null) queue.Submit(allowed, replyTo);
     }
 
     /// <summary>Counts a request that has arrived after its deadline.</summary>
