@@ -14,7 +14,7 @@ LABEL org.opencontainers.image.title="KvStore" \
       org.opencontainers.image.version="0.6.0"
 
 COPY --from=build /app /app
-COPY docker/node.conf /etc/kv/node.conf
+COPY docker/node.conf docker/development.conf /etc/kv/
 COPY docker/entrypoint /usr/local/bin/kv-node
 COPY docker/probe /usr/local/bin/kv-probe
 COPY docker/certificates /usr/local/bin/kv-certificates

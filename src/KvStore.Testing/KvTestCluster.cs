@@ -63,6 +63,13 @@ public sealed class KvTestCluster : IAsyncDisposable
         });
     }
 
+    /// <summary>
+    /// Opens a node's Redis, HTTP and DynamoDB ports, unless they are open. They close when the node stops, and open again at the
+    /// same addresses when it restarts.
+    /// </summary>
+    /// <exception cref="InvalidOperationException">The node is stopped.</exception>
+    public Task<KvTestPorts> OpenPortsAsync(int node = 0) => CallerContext.Without(RunningNodeAt(node).OpenPorts);
+
     /// <summary>Stops a node without warning, like <c>kill -9</c>. It keeps its data.</summary>
     public Task StopAsync(int node) => CallerContext.Without(NodeAt(node).Kill);
 
@@ -81,12 +88,7 @@ public sealed class KvTestCluster : IAsyncDisposable
     /// Makes a node stop reading and writing all its connections, which stay open. To the others it looks like a paused process.
     /// </summary>
     /// <exception cref="InvalidOperationException">The node is stopped.</exception>
-    public void Freeze(int node)
-    {
-        if (NodeAt(node).Node is null)
-            throw new InvalidOperationException($"Node {node} is stopped. Nothing was changed. Restart it first.");
-        _nodes[node].Gate.Close();
-    }
+    public void Freeze(int node) => RunningNodeAt(node).Gate.Close();
 
     /// <summary>Separates nodes from the other nodes, as a network partition does. Clients still reach them.</summary>
     /// <param name="nodes">The nodes, which still reach each other and those that were cut off before.</param>
@@ -123,6 +125,10 @@ public sealed class KvTestCluster : IAsyncDisposable
             ? _nodes[node]
             : throw new ArgumentOutOfRangeException(nameof(node), node, $"The nodes are numbered 0 to {_nodes.Length - 1}.");
     }
+
+    private TestNode RunningNodeAt(int node) => NodeAt(node) is { Node: not null } running
+        ? running
+        : throw new InvalidOperationException($"Node {node} is stopped. Nothing was changed. Restart it first.");
 
     private bool AreApart(int one, int other) => _cutOff.Contains(one) != _cutOff.Contains(other);
 

@@ -3,10 +3,13 @@ using Akka.Actor;
 using Akka.Actor.Setup;
 using Akka.Configuration;
 using KvStore.Core.Identity;
+using KvStore.Listeners;
 using KvStore.Node;
 using KvStore.Node.Settings;
+using KvStore.Ports.Settings;
 using KvStore.Storage.Vfs;
 using KvStore.Transport;
+using Microsoft.AspNetCore.Builder;
 
 namespace KvStore.Testing;
 
@@ -19,6 +22,8 @@ internal sealed class TestNode
     private readonly SystemFactory _createSystem;
     private readonly int _port;
     private ActorSystem? _system;
+    private WebApplication? _listeners;
+    private KvTestPorts? _ports;
     private bool _hasData;
 
     /// <summary>Binds a free port, which the member list needs before any node starts.</summary>
@@ -61,6 +66,26 @@ internal sealed class TestNode
         Node = await KvNode.Start(
             _system, settings, new NodeStartup(Id) { Init = !_hasData, FileSystem = _files, JoinsByItself = isStandalone });
         _hasData = true;
+        if (_ports is not null) await OpenPorts();
+    }
+
+    /// <summary>Opens the client ports of the running node, unless they are open. After a restart they are the same.</summary>
+    public async Task<KvTestPorts> OpenPorts()
+    {
+        if (_listeners is not null) return _ports!;
+        var reader = new SettingsReader(ConfigurationFactory.ParseString($$"""
+            kv-store.listeners {
+              resp.port = {{_ports?.RedisPort ?? 0}}
+              http.port = {{_ports?.Http.Port ?? 0}}
+              dynamodb { enabled = on, port = {{_ports?.DynamoDb.Port ?? 0}}, accept-encryption-and-recovery = on }
+              console.enabled = off
+            }
+            """).WithFallback(_system!.Settings.Config));
+        var settings = ListenerSettings.Read(reader);
+        reader.ThrowIfAny();
+        _listeners = await new ListenerHost(Node!, settings, tls: null) { Configure = _ => { } }.Start();
+        Uri[] bound = [.. _listeners.Urls.Select(address => new Uri(address))];
+        return _ports ??= new KvTestPorts(redis: bound[0], http: bound[1], dynamoDb: bound[2]);
     }
 
     public async Task Kill()
@@ -69,7 +94,16 @@ internal sealed class TestNode
         _system = null;
         Node = null;
         Gate.Break();
+        await ClosePorts();
         await system.Terminate();
+    }
+
+    /// <summary>As after a crash, requests in flight get no reply.</summary>
+    private async Task ClosePorts()
+    {
+        if (_listeners is not { } listeners) return;
+        _listeners = null;
+        await using (listeners) await listeners.StopAsync(new CancellationToken(canceled: true));
     }
 
     private ActorSystem NewSystem()

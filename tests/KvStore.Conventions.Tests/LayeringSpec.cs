@@ -35,7 +35,8 @@ public sealed partial class LayeringSpec
         ["KvStore.Coordination"] = ["KvStore.Client"],
         ["KvStore.Client.Hosting"] = ["KvStore.Coordination", "KvStore.Persistence"],
         ["KvStore.Hosting"] = ["KvStore.Client.Hosting", "KvStore.Listeners"],
-        ["KvStore.Testing"] = ["KvStore.Node"],
+        ["KvStore.Aspire.Hosting"] = ["KvStore.Client"],
+        ["KvStore.Testing"] = ["KvStore.Hosting"],
         ["KvStore.Cli"] =
         [
             "KvStore.Backups", "KvStore.Backups.S3", "KvStore.Client", "KvStore.Data", "KvStore.DynamoDb.Tables",

@@ -9,6 +9,7 @@ namespace KvStore.Packages;
 public sealed class ContentsSpec(PackedPackages packages)
 {
     private static readonly string[] WithNode = ["KvStore.Node", "KvStore.Hosting", "KvStore.Testing", "KvStore.Backups.S3"];
+    private static readonly string[] WithWebServer = ["KvStore.Hosting", "KvStore.Testing", "KvStore.Aspire.Hosting"];
 
     public static TheoryData<string> Libraries => [.. Readme.Libraries];
 
@@ -53,7 +54,7 @@ public sealed class ContentsSpec(PackedPackages packages)
         Assert.Empty(used.Except(names));
         Assert.Equal(WithNode.Contains(package), names.Contains("KvStore.Node"));
         Assert.Equal(WithNode.Contains(package), project.NativeFiles.Contains("liblua54.so"));
-        Assert.Equal(package == "KvStore.Hosting", names.Contains("Microsoft.AspNetCore"));
+        Assert.Equal(WithWebServer.Contains(package), names.Contains("Microsoft.AspNetCore"));
         Assert.Equal(package == "KvStore.Backups.S3", names.Contains("AWSSDK.S3"));
     }
 

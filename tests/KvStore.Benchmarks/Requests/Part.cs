@@ -26,6 +26,7 @@ internal sealed record Part(string Name, Action<Testbed> Print, bool UsesSharedC
         new("events", Journals.EventsPart.Print),
         new("dynamodb", DynamoDbPart.Print),
         new("transactions", DynamoDbPart.PrintTransactions),
+        new("dotnet", TypedClientPart.Print),
         new("follower", FollowerPart.Print, UsesLastRelease: true),
         new("archive", ArchivePart.Print),
         new("idle", IdlePart.Print),

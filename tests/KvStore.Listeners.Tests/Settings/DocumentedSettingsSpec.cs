@@ -18,7 +18,7 @@ public sealed partial class DocumentedSettingsSpec : IDisposable
     {
         get
         {
-            var places = new TheoryData<string, int> { { "docker/node.conf", 0 } };
+            var places = new TheoryData<string, int> { { "docker/node.conf", 0 }, { "docker/development.conf", 0 } };
             foreach (var page in Directory.EnumerateFiles(Path.Combine(Root, "docs"), "*.md", SearchOption.AllDirectories)
                 .Order(StringComparer.Ordinal))
                 foreach (var (number, block) in Blocks(page).Index())
