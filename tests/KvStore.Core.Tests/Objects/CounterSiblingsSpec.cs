@@ -167,14 +167,58 @@ public sealed class CounterSiblingsSpec
     }
 
     [Fact]
-    public void A_base_stays_beside_a_later_number_that_takes_its_increments()
+    public void Increments_stay_with_their_base_beside_a_concurrent_number()
     {
         A.Put("1000");
         A.Run(IncrBy(1));
         B.Put("7");
         A.Run(IncrBy(1));
 
-        Assert.Equal(["1000", "9"], Values());
+        Assert.Equal(["1002", "7"], Values());
+        Assert.Equal("1002", A.Shown);
+    }
+
+    [Theory]
+    [InlineData("1000", "1510")]
+    [InlineData(null, "510")]
+    public void A_number_that_is_put_beside_a_counter_gets_none_of_its_increments(string? start, string count)
+    {
+        if (start is not null) A.Put(start);
+        B.Merge(A.Run(IncrBy(500)));
+        B.Put("7", SiblingSet.Empty);
+        A.Run(IncrBy(10));
+
+        Assert.Equal([count, "7"], Values());
+    }
+
+    [Theory]
+    [InlineData(true, false)]
+    [InlineData(false, false)]
+    [InlineData(true, true)]
+    [InlineData(false, true)]
+    public void Increments_outlive_a_concurrent_number_that_had_expired_before_them(bool hasSeenCounter, bool isInTransaction)
+    {
+        if (hasSeenCounter) B.Merge(A.Run(IncrBy(5)));
+        var expiry = _primaries.Wall + 2000;
+        if (isInTransaction) B.Run(Set("7"), ExpireAt(expiry));
+        else B.Put("7", expiresAt: expiry);
+        _primaries.Wall += 15_000;
+        A.Run(IncrBy(100));
+
+        Assert.Equal(["100"], Values());
+        Assert.Equal(("100", 0), (A.Shown, A.Content.ExpiresAt));
+        A.Run(IncrBy(1));
+        Assert.Equal(["101"], Values());
+    }
+
+    [Fact]
+    public void A_zero_that_a_transaction_has_set_stays_beside_a_counter()
+    {
+        B.Run(Set("0"));
+        A.Put("10");
+        A.Run(IncrBy(1));
+
+        Assert.Equal(["0", "11"], Values());
     }
 
     [Fact]

@@ -124,11 +124,12 @@ internal sealed class TestReplica : IPageStore
     }
 
     /// <summary>Performs a plain client write, which is a delete without a value. Without a context, it overwrites.</summary>
-    public void Put(string? value, SiblingSet? read = null)
+    public void Put(string? value, SiblingSet? read = null, long expiresAt = 0)
     {
         var write = new WriteRequest
         {
             Request = NextRequest(), Value = Bytes(value ?? ""), IsDelete = value is null, Mode = WriteMode.Overwrite,
+            ExpiresAt = expiresAt,
         };
         if (read is not null) write = write with { Mode = WriteMode.WithContext, Context = CausalContext.Of(read) };
         Step(call => Replica.OnCoordinate(call, Epoch, SomeKey, write, null, Now, Effects));

@@ -33,7 +33,8 @@ public sealed class ConcurrentExpirySpec
         new("SET # 10", Touch, "INCR #", Text, $"$11 :{Late}"),
         new("INCR #", Touch, "INCR #", Text, $"$2 :{Late}"),
         new("GET #", Limiter, "INCR #", Text, $"$2 :{Soon}"),
-        new("GET #", "SET # 100", $"MULTI; {Limiter}; EXEC", Text, $"$101 :{Soon}"),
+        // The SET has not seen this counter, so it stays as the earlier sibling.
+        new("GET #", "SET # 100", $"MULTI; {Limiter}; EXEC", Text, $"$1 :{Soon}"),
         new(HashKey, "DEL #", Touch, Hash, "_ :-2"),
         new(HashKey, "HSET # f 2", Touch, Hash, $"$2 :{Late}"),
         new(HashKey, "DEL #", "HINCRBY # f 1", Hash, $"$2 :{Soon}"),

@@ -8,6 +8,8 @@ namespace KvStore.Core.Objects;
 /// Evaluates a counter from a state's heads and totals. Its value is the latest head plus the increments since. Increments that
 /// any head has replaced are spent, and never count again. Increments on both sides of a network partition therefore add up, and
 /// deleted ones stay deleted.
+/// <para>Invariant: an increment that no head has replaced is in <see cref="Value"/>, <see cref="Shown"/> or
+/// <see cref="WithoutBase"/>.</para>
 /// </summary>
 internal sealed class Counter
 {
@@ -21,24 +23,18 @@ internal sealed class Counter
     public Counter(SiblingSet state)
     {
         _state = state;
-        var overwrittenAt = HybridTimestamp.None;
-        var isDeleted = true;
         foreach (var head in state.Siblings)
         {
             if (head.IsTotal) continue;
             foreach (var tally in head.Part?.Tallies ?? []) Raise(_spent ??= [], tally);
             if (head.Type == ObjectType.Bytes && (Head is null || head.Timestamp >= Head.Timestamp)) Head = head;
             if (head is { Type: ObjectType.Bytes, IsTombstone: false }) ConsiderExpiry(head);
-            isDeleted &= head.IsTombstone;
-            // The replica of a direct client write may have lacked earlier increments, which must not be added to its value.
-            if (!head.Request.IsNone && head.Timestamp > overwrittenAt) overwrittenAt = head.Timestamp;
         }
-        // A delete removes only the increments that it has seen. A count that has gone on keeps its earlier increments too.
-        if (isDeleted || HasIncrementSince(overwrittenAt)) overwrittenAt = HybridTimestamp.None;
+        var addsToHead = AddsToHead();
         foreach (var total in state.Siblings)
         {
             if (total.Part is not { IsTotal: true, Tallies: [var tally] }) continue;
-            if (total.Timestamp < overwrittenAt) Raise(_spent ??= [], tally);
+            if (!addsToHead) Raise(_spent ??= [], tally);
             var index = IndexOf(_spent, tally);
             var spent = index >= 0 ? _spent![index] : default;
             if (spent.Last.Counter >= tally.Last.Counter) continue;
@@ -88,14 +84,15 @@ internal sealed class Counter
     }
 
     /// <summary>
-    /// Returns a head as a plain sibling. If a later string won over a counter's base value, the result is that base plus the
-    /// increments that no write has replaced.
+    /// Returns a head as a plain sibling. For a base beside the latest head, that is the base plus the increments that no
+    /// write has replaced.
     /// </summary>
     public Sibling Shown(Sibling head)
     {
         if (head == Head || !IsBase(head)) return head.With(null);
         var count = NumberOf(head.Value.Span)!.Value + UnreplacedSum();
-        return Sibling.OfValue(head.Dot, TextOf(count)).With(default, head.Timestamp, head.ExpiresAt);
+        var stamp = UnreplacedTotals().Append(head).Max(static one => one.Timestamp);
+        return Sibling.OfValue(head.Dot, TextOf(count)).With(default, stamp, head.ExpiresAt);
     }
 
     /// <summary>Returns the <see cref="Value"/> as the latest string; null if there is none.</summary>
@@ -112,8 +109,8 @@ internal sealed class Counter
     public bool IsBeside(Sibling version)
     {
         if (version == Head || version is not { IsTotal: false, IsTombstone: false, Type: ObjectType.Bytes }) return false;
-        var text = version.Value.Span;
-        var isSameBase = IsBase(version) && (text.SequenceEqual("0"u8) || text.SequenceEqual(Head!.Value.Span));
+        var isImplicitZero = version.Value.Span.SequenceEqual("0"u8) && HasWriterIncremented(version);
+        var isSameBase = IsBase(version) && (isImplicitZero || version.Value.Span.SequenceEqual(Head!.Value.Span));
         return !isSameBase;
     }
 
@@ -131,10 +128,11 @@ internal sealed class Counter
         var totals = UnreplacedTotals();
         if (totals.MaxBy(static total => total.Timestamp) is not { } latest) return null;
 
-        // A reader that shows one value must get a string, as it did before these increments arrived.
-        var strings = _state.Siblings.ToArray().Where(static one => one is { IsTotal: false, IsTombstone: false });
-        var latestString = strings.Select(static one => one.Timestamp.Value).DefaultIfEmpty().Max();
-        var stamp = new HybridTimestamp(Math.Min(latest.Timestamp.Value, Math.Max(latestString, 1) - 1));
+        // These increments are not the whole count, so a reader that shows one value gets a string, unless that had expired.
+        var stamp = latest.Timestamp;
+        var strings = _state.Siblings.ToArray().Where(one => !one.IsTotal && !one.IsDeadAt(latest.Timestamp.Milliseconds));
+        if (strings.MaxBy(static one => one.Timestamp) is { Timestamp: var written } && written <= stamp)
+            stamp = new HybridTimestamp(Math.Max(written.Value, 1) - 1);
         var expiresAt = totals.MaxBy(static total => total.ExpirySetAt)!.ExpiresAt;
         return Sibling.OfValue(latest.Dot, TextOf(UnreplacedSum())).With(default, stamp, expiresAt);
     }
@@ -146,7 +144,7 @@ internal sealed class Counter
         return totals.Length > 0 && !BasesBesideHead().Concat(totals).All(one => context.Covers(one.Dot));
     }
 
-    /// <summary>Returns the tallies that the heads record, without those that are spent only because of their time.</summary>
+    /// <summary>Returns the tallies that the heads record, which are the increments that their writers had seen.</summary>
     public List<Tally> Replaced()
     {
         List<Tally> replaced = [];
@@ -176,14 +174,39 @@ internal sealed class Counter
             ? number
             : null;
 
-    private bool HasIncrementSince(HybridTimestamp time)
+    /// <summary>
+    /// Whether the increments that no write has replaced add to the latest head. They may have begun from another value, if that
+    /// head was written on the other side of a network partition. They are otherwise shown beside it.
+    /// </summary>
+    private bool AddsToHead()
     {
-        foreach (var total in _state.Siblings)
-        {
-            if (total.IsTotal && total.Timestamp >= time && !IsIn(_spent, total.Part!.Tallies[0])) return true;
-        }
-        return false;
+        // The usual counter is decided without allocations.
+        if (Head is null || (Head.Request.IsNone && !Head.IsDeadAt(SiblingView.Latest(_state)!.Timestamp.Milliseconds)))
+            return true;
+        if (UnreplacedTotals().MaxBy(static total => total.Timestamp) is not { } latest) return true;
+        return Head.Request.IsNone ? !HadExpiredBefore(Head, latest) : TakesOver(Head, latest);
     }
+
+    /// <summary>A batch writes the bases of counters, but also the results of transactions, which can be concurrent.</summary>
+    private static bool HadExpiredBefore(Sibling head, Sibling total) =>
+        head is { TouchedAt.Value: 0, IsTombstone: false } && head.ExpiresAt != total.ExpiresAt
+        && head.IsDeadAt(total.Timestamp.Milliseconds);
+
+    /// <summary>
+    /// No increment has begun from a direct write. It takes over those whose base is gone, if they could have followed it.
+    /// </summary>
+    private bool TakesOver(Sibling head, Sibling latest)
+    {
+        if (BasesBesideHead().Length > 0) return false;
+        var isLater = latest.Timestamp >= head.Timestamp;
+        if (!head.IsTombstone) return isLater && !head.IsDeadAt(latest.Timestamp.Milliseconds);
+
+        // A delete removes only the increments that it has seen.
+        return isLater || _state.Siblings.ToArray().All(static one => one.IsTotal || one.IsTombstone);
+    }
+
+    private bool HasWriterIncremented(Sibling head) => _state.Siblings.ToArray()
+        .Any(total => total.IsTotal && total.Dot.Incarnation == head.Dot.Incarnation && total.Dot.Counter > head.Dot.Counter);
 
     private Sibling[] BasesBesideHead() => Array.FindAll(_state.Siblings.ToArray(), head => head != Head && IsBase(head));
 

@@ -100,8 +100,8 @@ internal static class ObjectWrites
         var expirySetAt = isCarried ? counter.ExpirySetAt
             : version.ExpiresAt == 0 ? HybridTimestamp.None : version.Timestamp;
         var after = held;
-        // The head of a plain SET, which has a request ID, cancels totals with older timestamps. It loses the ID, so that clock
-        // skew cannot cancel this increment. If possible it keeps its dot, which a concurrent touch needs.
+        // The head of a plain SET loses its request ID, which marks it as a base. If possible it keeps its dot, which a
+        // concurrent touch needs.
         var headStays = isCarried && held is { HeadCount: 1, Cells.IsEmpty: true }
             && counter.Head!.ExpiresAt == version.ExpiresAt;
         if (!headStays || history.Added is null || !spent.SequenceEqual(counter.Head!.Part?.Tallies ?? []))
