@@ -41,7 +41,7 @@ internal static class AccountRequests
             var answer = await endpoint.Send<AccountChangeResponse>(method, path, content, context.Cancelled);
             return HttpVerb.Say(context, answer, reply => string.Join('\n', ((string?[])
             [
-                $"{done(reply)}, from ring {reply.Epoch} on",
+                done(reply),
                 Line(reply.Password, "password (shown only now)"),
                 Line(reply.AccessKeyId, "access key id"),
                 Line(reply.SecretAccessKey, "secret access key (shown only now)"),

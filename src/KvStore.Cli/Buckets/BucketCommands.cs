@@ -99,8 +99,7 @@ internal static class BucketCommands
                     : $"bucket '{name}' exists already; nothing was changed. Use kv bucket change, or another name.");
             var answer = await endpoint.Send<ChangeResponse>(
                 HttpMethod.Put, $"/v1/buckets/{Uri.EscapeDataString(name)}?{query}", context.Cancelled);
-            return HttpVerb.Say(context, answer, reply =>
-                $"{(mustExist ? "changed" : "created")}: bucket {name}, from ring {reply.Epoch} on");
+            return HttpVerb.Say(context, answer, _ => $"{(mustExist ? "changed" : "created")}: bucket {name}");
         }
     }
 
@@ -116,7 +115,7 @@ internal static class BucketCommands
             if (Confirmation.IsNeeded(context.Parsed, yes)) await ConfirmLoss(context, bucket);
             return await HttpVerb.Do(
                 context, HttpMethod.Post, $"/v1/buckets/{Uri.EscapeDataString(bucket)}/empty{query}",
-                reply => $"emptied: bucket {bucket}, from ring {reply.Epoch} on");
+                _ => $"emptied: bucket {bucket}");
         }, name, placement, yes);
     }
 
@@ -137,7 +136,7 @@ internal static class BucketCommands
             if (Confirmation.IsNeeded(context.Parsed, yes)) await ConfirmLoss(context, bucket);
             return await HttpVerb.Do(
                 context, HttpMethod.Delete, $"/v1/buckets/{Uri.EscapeDataString(bucket)}",
-                reply => $"dropped: bucket {bucket} with everything in it, from ring {reply.Epoch} on");
+                _ => $"dropped: bucket {bucket} with everything in it");
         }, name, yes);
     }
 

@@ -171,12 +171,13 @@ internal sealed class ClusterAccess
         var meant = text.Length < shortest
             ? []
             : known.Where(id => id.StartsWith(text, StringComparison.OrdinalIgnoreCase)).ToList();
+        var number = Layout is null ? "" : "number or ";
         return meant.Count == 1
             ? meant[0]
             : throw new CliException(
                 ExitCode.Usage,
                 $"'{text}' names {(meant.Count == 0 ? "no node" : $"{meant.Count} nodes")} here; nothing was done. "
-                + $"Give its number in {Installation.Kv} status, its id, or four or more digits of the id.");
+                + $"Give its {number}id from {Installation.Kv} status. Four digits of the id are enough.");
     }
 
     private async Task RequireNoTwins(CancellationToken cancelled)

@@ -16,7 +16,7 @@ public sealed class AccountCommandsSpec(AccountCommandsSpec.OpenNode node) : ICl
     public async Task An_account_is_created_altered_and_dropped_and_each_step_is_audited()
     {
         Assert.StartsWith(
-            "created: account shop (role write; buckets carts o*; keys *; channels none), from ring ",
+            "created: account shop (role write; buckets carts o*; keys *; channels none)\n",
             await Done("account create shop --role write --bucket carts --bucket o* --no-channels --certificate app"),
             StringComparison.Ordinal);
         await Done("account alter shop --role read --key cart:*");

@@ -34,7 +34,7 @@ internal static class AccountsRestore
         {
             var answer = await Apply(manifest, context);
             var outcome = Json.OutcomeOf(HttpVerb.IsAppliedEverywhere(answer));
-            return End(outcome, $"done: the accounts are restored, from ring {answer.Epoch} on", answer);
+            return End(outcome, "done: the accounts are restored", answer);
         }
         catch (OperationCanceledException)
         {
