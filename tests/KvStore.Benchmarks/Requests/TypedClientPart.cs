@@ -8,7 +8,7 @@ namespace KvStore.Benchmarks.Requests;
 /// <summary>Measures the typed .NET client beside StackExchange.Redis and the AWS SDK, on the same three nodes.</summary>
 internal sealed class TypedClientPart(RequestsPlan plan, NodeGroup cluster, KvClient client)
 {
-    private const int Callers = 200, ListedKeys = 20, FewKeys = 10_000;
+    private const int Callers = 200, ListedKeys = 20, MostKeys = 1_000_000;
 
     private static readonly string Value = Random.Shared.GetHexString(CommandTemplate.ValueBytes);
 
@@ -58,7 +58,8 @@ internal sealed class TypedClientPart(RequestsPlan plan, NodeGroup cluster, KvCl
     {
         var table = client.Table<Document>("documents");
         table.EnsureAsync(new TableSchema(nameof(Document.Id))).GetAwaiter().GetResult();
-        var filling = new ParallelOptions { MaxDegreeOfParallelism = Callers };
+        // The first writes also elect the partitions' leaders and compile the code. All callers at once could time out.
+        var filling = new ParallelOptions { MaxDegreeOfParallelism = 16 };
         Parallel.ForAsync(0, plan.Keys, filling, (key, cancelled) => new(table.PutAsync(new(KeyOf(key), Value), cancelled)))
             .GetAwaiter().GetResult();
         var address = new AmazonDynamoDBConfig { ServiceURL = $"http://127.0.0.1:{cluster.Nodes[0].Ports.DynamoDb}" };
@@ -74,7 +75,7 @@ internal sealed class TypedClientPart(RequestsPlan plan, NodeGroup cluster, KvCl
 
     private void Listings()
     {
-        int[] sizes = [10 * plan.Keys, FewKeys];
+        int[] sizes = [Math.Min(100 * plan.Keys, MostKeys), Math.Min(plan.Keys, MostKeys / 100)];
         var buckets = Array.ConvertAll(sizes, BucketWithOneTag);
         var page = new ListOptions { Prefix = "{tenant}", Limit = ListedKeys };
         Report.ComparisonHead($"Listing the {ListedKeys} keys of one tag", $"among {sizes[0]:N0}", $"among {sizes[1]:N0}");
