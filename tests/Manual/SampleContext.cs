@@ -36,6 +36,7 @@ internal static class SampleContext
     public static KvStoreOptions store;
     public static KvClient client;
     public static IBucket<string> bucket;
+    public static ITable<Article> products;
     public static KvTestCluster cluster;
     public static WriteBatch batch;
     public static byte[] buffer;
@@ -60,6 +61,8 @@ internal interface IAccountCommand
 {
     string Account { get; }
 }
+
+internal record Article(string Category, string Name, int Stock);
 
 internal record Deposit(string TraceId);
 
