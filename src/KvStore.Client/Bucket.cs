@@ -36,13 +36,13 @@ public sealed class Bucket<T> : IBucket<T>
 
     /// <inheritdoc/>
     public Task<T?> GetAsync(string key, CancellationToken cancellationToken = default) =>
-        CallerContext.Without(async () => (await TryGetAsync(key, cancellationToken)).Value);
+        CallerContext.Without(async () => (await _values.Read(KeyOf(key), ReadPurpose.Value, cancellationToken)).Value);
 
     /// <inheritdoc/>
     public Task<(bool Found, T? Value)> TryGetAsync(string key, CancellationToken cancellationToken = default) =>
         CallerContext.Without(async () =>
         {
-            var (value, stored) = await _values.Read(KeyOf(key), cancellationToken);
+            var (value, stored) = await _values.Read(KeyOf(key), ReadPurpose.Value, cancellationToken);
             return (stored.State.Exists, value);
         });
 
@@ -59,7 +59,7 @@ public sealed class Bucket<T> : IBucket<T>
         {
             // Otherwise each read of a missing bucket would ask a node for the ring.
             await _keys.Definition(cancellationToken);
-            var reads = await Task.WhenAll(names.Select(name => _values.Read(name.Key, cancellationToken)));
+            var reads = await Task.WhenAll(names.Select(name => _values.Read(name.Key, ReadPurpose.Value, cancellationToken)));
             return names.Zip(reads)
                 .Where(pair => pair.Second.Stored.State.Exists)
                 .ToDictionary(pair => pair.First.Text, pair => pair.Second.Value!);
@@ -84,7 +84,7 @@ public sealed class Bucket<T> : IBucket<T>
         var name = KeyOf(key);
         return CallerContext.Without(async () =>
         {
-            var (value, stored) = await _values.Read(name, cancellationToken);
+            var (value, stored) = await _values.Read(name, ReadPurpose.Edit, cancellationToken);
             return new Versioned<T>
             {
                 Found = stored.State.Exists,
@@ -187,7 +187,7 @@ public sealed class Bucket<T> : IBucket<T>
         {
             var (keys, cursor) = await listing.Page(after, options.Limit, cancellationToken);
             var page = new BucketPage<T> { Keys = keys.ConvertAll(listing.TextOf), Cursor = cursor };
-            return options.IncludesValues ? page with { Values = await GetManyAsync(page.Keys, cancellationToken) } : page;
+            return options.IncludesValues ? page with { Values = await ValuesOf(page.Keys, cancellationToken) } : page;
         });
     }
 
@@ -198,6 +198,28 @@ public sealed class Bucket<T> : IBucket<T>
     /// <inheritdoc/>
     public IAsyncEnumerable<KeyChange> WatchPrefixAsync(string prefix = "", CancellationToken cancellationToken = default) =>
         _client.WatchPrefixAsync(BytesOf(prefix), _keys.Name, cancellationToken);
+
+    /// <summary>Leaves out the keys that hold collections, which a listing finds too.</summary>
+    private async Task<IReadOnlyDictionary<string, T>> ValuesOf(IReadOnlyList<string> listed, CancellationToken cancelled)
+    {
+        await _values.CheckMerge(cancelled);
+        var reads = await Task.WhenAll(listed.Select(ReadUnlessCollection));
+        return listed.Zip(reads)
+            .Where(pair => pair.Second is { State.Exists: true })
+            .ToDictionary(pair => pair.First, pair => _values.ValueOf(KeyOf(pair.First), pair.Second!)!);
+
+        async Task<StoredValues?> ReadUnlessCollection(string key)
+        {
+            try
+            {
+                return await _keys.Read(KeyOf(key), ReadPurpose.Value, cancelled);
+            }
+            catch (KvException failure) when (failure.Status == WriteStatus.WrongType)
+            {
+                return null;
+            }
+        }
+    }
 
     /// <summary>Otherwise a read would show only the later of two edits, and its context would cover both.</summary>
     private void RequireMerge()

@@ -23,7 +23,7 @@ public sealed record BucketPage<T>
     /// <summary>The keys. Their order is the same in every listing, but is not that of their names.</summary>
     public IReadOnlyList<string> Keys { get; init; } = [];
 
-    /// <summary>The values, if they were requested. A key that was deleted after it was listed has none.</summary>
+    /// <summary>The values, if they were requested. A collection, or a key that was deleted meanwhile, has none.</summary>
     public IReadOnlyDictionary<string, T> Values { get; init; } = new Dictionary<string, T>();
 
     /// <summary>The start of the next page; null if this is the last. Any client of the cluster can use it.</summary>

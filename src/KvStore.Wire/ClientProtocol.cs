@@ -263,7 +263,7 @@ internal static class ClientProtocol
         /// <summary>The type of keys to list; null for all.</summary>
         public ObjectType? Only { get; init; }
 
-        /// <summary>Keys that do not match this glob pattern may be left out. It is not sent over the network.</summary>
+        /// <summary>Keys that do not match this glob pattern may be left out.</summary>
         internal Key? Pattern { get; init; }
 
         /// <summary>Asks for the states of the position's partition instead. Not for strong buckets.</summary>

@@ -26,6 +26,21 @@ public sealed class KeyPagesSpec(SmallCluster cluster) : SharedNodesSpec(cluster
         Assert.Equal(Enumerable.Range(0, count), pages.SelectMany(page => page.Keys.Select(key => page.Values[key])).Order());
     }
 
+    [Theory]
+    [InlineData(BucketPolicy.Siblings)]
+    [InlineData(BucketPolicy.Strong)]
+    public async Task A_collection_is_listed_without_a_value(BucketPolicy policy)
+    {
+        var texts = await BucketOf<string>(policy);
+        await texts.SetAsync("{varied}name", "Anna");
+        await Client.ExecuteAsync(texts.Name, "HSET", "{varied}cart", "tea", 1);
+
+        var page = await texts.ListAsync(new() { Prefix = "{varied}", IncludesValues = true });
+
+        Assert.Equal(["{varied}cart", "{varied}name"], page.Keys.Order());
+        Assert.Equal(["Anna"], page.Values.Values);
+    }
+
     [Fact]
     public async Task The_keys_of_a_tag_take_one_request()
     {

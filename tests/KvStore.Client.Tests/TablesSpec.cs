@@ -67,6 +67,62 @@ public sealed class TablesSpec(SmallCluster cluster) : SharedNodesSpec(cluster)
     }
 
     [Fact]
+    public async Task An_operand_is_stored_as_its_property_would_store_it()
+    {
+        var table = Client.Table<Everything>("operands");
+        await table.EnsureAsync(new TableSchema(nameof(Everything.Id)));
+        var item = new Everything(Guid.NewGuid()) { At = DateTimeOffset.UnixEpoch };
+        await table.PutAsync(item);
+        Circle[] circles = [new(1)];
+        string[] tags = ["new"];
+
+        var updated = await table.UpdateAsync(
+            item.Id,
+            $"SET Shape = {new Circle(4)}, Shapes = list_append(Shapes, {circles}), Measures[{1}] = {2} ADD Groups.{"b"} {tags}",
+            $"Shape = {item.Shape} AND At = {DateTime.UnixEpoch} AND Takes > {TimeSpan.FromHours(12)} AND {10L} = Count");
+
+        Assert.Equal((new Circle(4), 2.0), (updated!.Shape, updated.Measures[1]));
+        Assert.Equal(circles, updated.Shapes);
+        Assert.Equal(["new", "x", "y"], updated.Groups["b"]);
+    }
+
+    [Fact]
+    public async Task Null_and_an_empty_set_can_be_tested_and_assigned_although_items_leave_them_out()
+    {
+        var orders = await Orders("absent");
+        await orders.EnsureAsync(WithIndex);
+        var key = new TableKey("anna", 1);
+        await orders.PutAsync(new Order("anna", 1) { Coupon = null, Tags = ["gift"] });
+        HashSet<string> none = [];
+        HashSet<string> urgent = ["urgent"];
+
+        Assert.Null(await orders.UpdateAsync(key, $"SET Count = {1}", $"(Coupon <> {null})"));
+        Assert.NotNull(await orders.UpdateAsync(key, $"SET Coupon = {"a"}", $"{null} = Coupon AND {Stage.Open} = Status"));
+        Assert.Null(await orders.UpdateAsync(key, $"SET Coupon = {"b"}", $"Coupon = {null} OR NOT Coupon <> {null}"));
+        await orders.UpdateAsync(key, $"set Coupon = {null}, Count = {2}, Tags = {none}", $"contains(Tags, {"gift"})");
+
+        var updated = await orders.UpdateAsync(key, $"ADD Tags {urgent}");
+        Assert.Equal((null, 2, "urgent"), (updated!.Coupon, updated.Count, Assert.Single(updated.Tags)));
+    }
+
+    [Fact]
+    public async Task A_nested_set_that_is_emptied_stays_empty_and_can_be_filled()
+    {
+        var orders = await Orders("nested");
+        var key = new TableKey("anna", 1);
+        await orders.PutAsync(new Order("anna", 1) { Lines = [new("tea")] });
+        HashSet<string> none = [];
+        HashSet<string> loose = ["loose"];
+
+        var emptied = await orders.UpdateAsync(key, $"DELETE Lines[0].Forms {loose}", $"Tags = {none}");
+        Assert.Empty(emptied!.Lines[0].Forms);
+        await orders.PutAsync(emptied);
+
+        Assert.Null(await orders.UpdateAsync(key, $"ADD Lines[0].Forms {loose}", $"Lines[0].Forms <> {none}"));
+        Assert.Equal(loose, (await orders.UpdateAsync(key, $"ADD Lines[0].Forms {loose}"))!.Lines[0].Forms);
+    }
+
+    [Fact]
     public async Task Concurrent_decrements_sell_exactly_the_stock()
     {
         var orders = await Orders("stock");
@@ -108,7 +164,7 @@ public sealed class TablesSpec(SmallCluster cluster) : SharedNodesSpec(cluster)
         foreach (var reading in readings) await table.PutAsync(reading);
 
         Assert.Equal(readings, (await table.QueryAsync($"Kind = {Stage.Open} AND At >= {whole}")).Items);
-        Assert.Equal(readings[0], await table.GetAsync(new(Stage.Open, whole)));
+        Assert.Equal(readings[0], await table.GetAsync(new(Stage.Open, new DateTimeOffset(whole))));
     }
 
     [Fact]
@@ -150,6 +206,13 @@ public sealed class TablesSpec(SmallCluster cluster) : SharedNodesSpec(cluster)
         await Refused<ArgumentException>("'Title'", orders.UpdateAsync(key, $"SET Lines[0].Title = {1}"));
         await Refused<ArgumentException>("in braces", orders.UpdateAsync(key, $"SET Count = 1"));
         await Refused<ArgumentException>("in braces", orders.UpdateAsync(key, $"SET Count = {1:D2}"));
+        await Refused<ArgumentException>("in braces", orders.UpdateAsync(key, $"SET Lines[0].`{"Name"}` = {""}"));
+        foreach (var wrong in (object?[])[2.5, "5", null, long.MaxValue])
+            await Refused<ArgumentException>("cannot hold", orders.UpdateAsync(key, $"SET Count = {wrong}"));
+        await Refused<ArgumentException>("cannot hold", orders.DeleteAsync(key, $"Count IN ({new List<int> { 5 }})"));
+        await Refused<ArgumentException>("null only", orders.DeleteAsync(key, $"Coupon IN ({null}, {"x"})"));
+        await Refused<ArgumentException>("surrogate", orders.GetAsync(new("\ud800", 1)));
+        await Refused<ArgumentException>("surrogate", orders.PutAsync(new Order("\ud800", 1)));
         await Refused<ArgumentException>("Customer and Number", orders.GetAsync("anna"));
         await Refused<ArgumentException>("cursor", orders.ScanAsync(new() { Cursor = "nonsense" }));
         await Refused<KvException>("Syntax error", orders.UpdateAsync(key, $"Count = {1}"));
@@ -170,9 +233,9 @@ public sealed class TablesSpec(SmallCluster cluster) : SharedNodesSpec(cluster)
     public async Task An_update_whose_result_does_not_fit_the_type_says_that_it_was_applied()
     {
         var orders = await Orders("mistyped");
-        await orders.PutAsync(new Order("anna", 1));
+        await orders.PutAsync(new Order("anna", 1) { Count = int.MaxValue });
 
-        var update = await Assert.ThrowsAsync<KvException>(() => orders.UpdateAsync(new("anna", 1), $"SET Count = {"many"}"));
+        var update = await Assert.ThrowsAsync<KvException>(() => orders.UpdateAsync(new("anna", 1), $"ADD Count {1}"));
         var read = await Assert.ThrowsAsync<KvException>(() => orders.GetAsync(new("anna", 1)));
 
         Assert.Equal((WriteStatus.Unknown, WriteStatus.WrongType), (update.Status, read.Status));
@@ -186,7 +249,10 @@ public sealed class TablesSpec(SmallCluster cluster) : SharedNodesSpec(cluster)
         return table;
     }
 
-    private sealed record Line(string Name);
+    private sealed record Line(string Name)
+    {
+        public HashSet<string> Forms { get; init; } = ["loose"];
+    }
 
     private sealed record Reading([property: JsonConverter(typeof(JsonStringEnumConverter))] Stage Kind, DateTime At);
 
@@ -235,5 +301,11 @@ public sealed class TablesSpec(SmallCluster cluster) : SharedNodesSpec(cluster)
         public Dictionary<string, SortedSet<string>> Groups { get; init; } = new() { ["a"] = [], ["b"] = ["x", "y"] };
 
         public Shape Shape { get; init; } = new Circle(2.5);
+
+        public List<Shape> Shapes { get; init; } = [];
+
+        public TimeSpan? Takes { get; init; } = TimeSpan.FromDays(1);
+
+        public int Count { get; init; } = 10;
     }
 }

@@ -31,6 +31,18 @@ public sealed class LargePartitionSpec : LargePartitionTests
     });
 
     [Fact]
+    public void A_pattern_with_a_tag_lists_its_keys_from_the_index() => Run(async () =>
+    {
+        await Write(0, 2 * IndexedFrom);
+        await World.Delay(TimeSpan.FromSeconds(1));
+        Assert.Equal(2 * IndexedFrom, Records(DataKeys.NamesOf(Partition, BucketName.Default)));
+
+        await Listed([19, .. Enumerable.Range(190, 10)], "{tag}19*");
+        await Listed([.. Enumerable.Range(0, 2 * IndexedFrom)], "{t?g}*");
+        await Listed([], "{other}*");
+    });
+
+    [Fact]
     public void An_interrupted_build_is_finished_although_the_partition_is_small() => Run(async () =>
     {
         await Write(0, 10);

@@ -53,8 +53,10 @@ public sealed class WireCodecSpec
         var bytes = WireCodec.Encode(message);
         var whole = WireCodec.Encode(Sample(name));
         Assert.Equal(bytes, whole[..bytes.Length]);
-        // A reply to a read has two optional fields, and may end between them.
-        var between = Sample(name) is ReplicaProtocol.ReplicaRead { Answer.ReservedBy.IsEmpty: false } ? 1 : 0;
+        // A reply to a read and a client's listing have two optional fields, and may end between them.
+        var hasTwoOptional = Sample(name)
+            is ReplicaProtocol.ReplicaRead { Answer.ReservedBy.IsEmpty: false } or ClientProtocol.ListKeys { Pattern: not null };
+        var between = hasTwoOptional ? 1 : 0;
         // Release 0.4.0 ends a batch of reads after their limits, each of which has one byte here.
         var afterLimits = bytes.Length + ((message as BatchProtocol.ReadKeys)?.Count ?? 0);
         // A report may end after its two numbers of received images, each of which has one byte here.
@@ -195,6 +197,7 @@ public sealed class WireCodecSpec
     /// <summary>Returns the message without the trailing fields that are omitted when they are empty.</summary>
     private static IWireMessage WithoutTermFields(IWireMessage message) => message switch
     {
+        ClientProtocol.ListKeys list => list with { Pattern = null },
         LeaderProtocol.TermPromised promised => promised with { Latest = default },
         ReportProtocol.AskReport ask => new ReportProtocol.AskReport(ask.From),
         ReportProtocol.Reported { Report: { } report } =>

@@ -210,6 +210,11 @@ internal static class WireSamples
         ("bad-request", new ClientProtocol.BadRequest(Request, "The causal context is damaged.")),
         ("busy", new ClientProtocol.Busy(Request)),
         ("list-keys", new ClientProtocol.ListKeys(Request, Key.Bucket, new ScanPosition(5), 500, Budget)),
+        ("list-keys-by-pattern",
+            new ClientProtocol.ListKeys(Request, Key.Bucket, new ScanPosition(5), 500, Budget)
+            {
+                Pattern = Core.Identity.Key.Of("{a}*"),
+            }),
         ("keys-listed",
             new ClientProtocol.KeysListed(Request,
                 new ListOutcome(

@@ -29,8 +29,11 @@ internal sealed record ReadCall(BucketKey Key, GetOptions Options, TimeSpan Time
     /// <summary>Whether the result includes <see cref="ReadResult.State"/>.</summary>
     public bool WantsState { get; init; }
 
+    /// <inheritdoc cref="ClientProtocol.Get.WantsContext"/>
+    public bool WantsContext { get; init; } = true;
+
     public override ClientProtocol.Get RequestOf(RequestId id, TimeSpan budget, bool isRepeat) =>
-        new(id, Key, budget) { Quorum = Options.Quorum, Monotonic = Options.Monotonic, WantsContext = true };
+        new(id, Key, budget) { Quorum = Options.Quorum, Monotonic = Options.Monotonic, WantsContext = WantsContext };
 }
 
 internal sealed record WriteCall(BucketKey Key, ReadOnlyMemory<byte>? Value, PutOptions Options, TimeSpan Timeout)
@@ -103,8 +106,11 @@ internal sealed record ListCall(BucketName Bucket, ScanPosition From, int Max, i
 {
     public StoredRange? Stored { get; init; }
 
+    /// <inheritdoc cref="ClientProtocol.ListKeys.Pattern"/>
+    public Key? Pattern { get; init; }
+
     public override ClientProtocol.ListKeys RequestOf(RequestId id, TimeSpan budget, bool isRepeat) =>
-        new(id, Bucket, From, Max, budget) { Stored = Stored };
+        new(id, Bucket, From, Max, budget) { Stored = Stored, Pattern = Pattern };
 }
 
 internal sealed record BucketCall(BucketChange Change, TimeSpan Timeout) : ClientCall(Timeout)

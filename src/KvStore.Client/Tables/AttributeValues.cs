@@ -10,16 +10,20 @@ namespace KvStore.Client.Tables;
 /// <summary>
 /// Converts between plain JSON and DynamoDB's typed values, such as <c>{"N": "7"}</c>. JSON has no bytes, sets or times, so they
 /// are recognized by their .NET types. Thread-safe.
+/// <para>Invariant: a property with an empty set is left out, as after an update that empties it, and is read as empty.</para>
 /// </summary>
 internal sealed class AttributeValues(JsonContracts contracts)
 {
+    private const string SortableDuration = @"dddddddd\.hh\:mm\:ss\.fffffff";
+
     private static readonly FrozenSet<Type> SetTypes =
     [
         typeof(HashSet<>), typeof(SortedSet<>), typeof(ISet<>), typeof(IReadOnlySet<>),
         typeof(ImmutableHashSet<>), typeof(ImmutableSortedSet<>), typeof(IImmutableSet<>),
     ];
 
-    public static bool IsSet(Type type) => type.IsGenericType && SetTypes.Contains(type.GetGenericTypeDefinition());
+    public static bool IsSet(JsonPropertyInfo? member) =>
+        member is { CustomConverter: null, Get: not null } && IsSet(member.PropertyType);
 
     public static bool IsBytes(JsonTypeInfo? contract) => StandardTypeOf(contract) == typeof(byte[]);
 
@@ -33,39 +37,30 @@ internal sealed class AttributeValues(JsonContracts contracts)
         return null;
     }
 
-    /// <summary>Writes a typed value as plain JSON. Bytes become Base64, and sets become arrays.</summary>
-    public static void WritePlain(Utf8JsonWriter json, JsonElement attribute)
-    {
-        var typed = attribute.EnumerateObject().First();
-        var value = typed.Value;
-        if (typed.NameEquals("N"u8)) json.WriteRawValue(value.GetString()!);
-        else if (typed.NameEquals("NULL"u8)) json.WriteNullValue();
-        else if (typed.NameEquals("L"u8)) WriteArray(json, value, element => WritePlain(json, element));
-        else if (typed.NameEquals("NS"u8)) WriteArray(json, value, number => json.WriteRawValue(number.GetString()!));
-        else if (!typed.NameEquals("M"u8)) value.WriteTo(json);
-        else
-        {
-            json.WriteStartObject();
-            WritePlainMembers(json, value);
-            json.WriteEndObject();
-        }
-    }
-
-    public static void WritePlainMembers(Utf8JsonWriter json, JsonElement attributes)
+    /// <summary>Writes the attributes of an item or a map as the members of plain JSON.</summary>
+    public void WritePlainMembers(Utf8JsonWriter json, JsonElement attributes, JsonTypeInfo? contract)
     {
         foreach (var member in attributes.EnumerateObject())
         {
             json.WritePropertyName(member.Name);
-            WritePlain(json, member.Value);
+            WritePlain(json, member.Value, ContractOf(contract, member.Name));
+        }
+        foreach (var member in contract?.Properties ?? [])
+        {
+            if (!IsSet(member) || attributes.TryGetProperty(member.Name, out _)) continue;
+            json.WriteStartArray(member.Name);
+            json.WriteEndArray();
         }
     }
 
-    /// <summary>Returns the contract of an object's member or a dictionary's value; null if it is not known.</summary>
-    public JsonTypeInfo? ContractOf(JsonTypeInfo? owner, string name) => owner?.Kind == JsonTypeInfoKind.Dictionary
-        ? ElementOf(owner)
-        : MemberOf(owner, name) is { CustomConverter: null } member ? contracts.For(member.PropertyType) : null;
-
-    public JsonTypeInfo? ElementOf(JsonTypeInfo? collection) => collection?.ElementType is { } type ? contracts.For(type) : null;
+    /// <summary>Writes a member of plain JSON as an attribute, unless it is an empty set.</summary>
+    public void WriteMember(Utf8JsonWriter json, JsonProperty member, JsonTypeInfo? owner)
+    {
+        var isEmptyArray = member.Value.ValueKind == JsonValueKind.Array && member.Value.GetArrayLength() == 0;
+        if (isEmptyArray && IsSet(MemberOf(owner, member.Name))) return;
+        json.WritePropertyName(member.Name);
+        Write(json, member.Value, ContractOf(owner, member.Name));
+    }
 
     /// <summary>Writes plain JSON as a typed value.</summary>
     /// <param name="json">The output.</param>
@@ -98,17 +93,25 @@ internal sealed class AttributeValues(JsonContracts contracts)
         json.WriteEndObject();
     }
 
-    /// <summary>Returns null if an application's converter writes the type, whose format must stay as it is.</summary>
-    private static Type? StandardTypeOf(JsonTypeInfo? contract) =>
-        contract?.Converter.GetType().Assembly == typeof(JsonSerializer).Assembly ? contract.Type : null;
+    private static bool IsSet(Type type) => type.IsGenericType && SetTypes.Contains(type.GetGenericTypeDefinition());
 
-    /// <summary>JSON omits the trailing zeros of a time, so 10:00:00Z would sort after 10:00:00.5Z.</summary>
+    /// <summary>Returns null if an application's converter writes the type, whose format must stay as it is.</summary>
+    private static Type? StandardTypeOf(JsonTypeInfo? contract)
+    {
+        if (contract is not null && Nullable.GetUnderlyingType(contract.Type) is { } underlying)
+            contract = contract.Options.GetTypeInfo(underlying);
+        return contract?.Converter.GetType().Assembly == typeof(JsonSerializer).Assembly ? contract.Type : null;
+    }
+
+    /// <summary>Times get a fixed width, because 10:00:00Z would sort after 10:00:00.5Z, and 1 day before 12 hours.</summary>
     private static string TextOf(JsonElement text, JsonTypeInfo? contract)
     {
         var type = StandardTypeOf(contract);
         if (type == typeof(DateTime)) return text.GetDateTime().ToString("O", CultureInfo.InvariantCulture);
         if (type == typeof(DateTimeOffset)) return text.GetDateTimeOffset().ToString("O", CultureInfo.InvariantCulture);
-        return text.GetString()!;
+        if (type != typeof(TimeSpan)) return text.GetString()!;
+        var duration = TimeSpan.Parse(text.GetString()!, CultureInfo.InvariantCulture);
+        return duration < TimeSpan.Zero ? text.GetString()! : duration.ToString(SortableDuration, CultureInfo.InvariantCulture);
     }
 
     private static void WriteArray(Utf8JsonWriter json, JsonElement array, Action<JsonElement> write)
@@ -121,14 +124,35 @@ internal sealed class AttributeValues(JsonContracts contracts)
     private static bool AreAll(JsonElement array, JsonValueKind kind) =>
         array.GetArrayLength() > 0 && array.EnumerateArray().All(element => element.ValueKind == kind);
 
+    /// <summary>Returns the contract of an object's member or a dictionary's value; null if it is not known.</summary>
+    private JsonTypeInfo? ContractOf(JsonTypeInfo? owner, string name) => owner?.Kind == JsonTypeInfoKind.Dictionary
+        ? ElementOf(owner)
+        : MemberOf(owner, name) is { CustomConverter: null } member ? contracts.For(member.PropertyType) : null;
+
+    private JsonTypeInfo? ElementOf(JsonTypeInfo? collection) => collection?.ElementType is { } type ? contracts.For(type) : null;
+
+    /// <summary>Writes a typed value as plain JSON. Bytes become Base64, and sets become arrays.</summary>
+    private void WritePlain(Utf8JsonWriter json, JsonElement attribute, JsonTypeInfo? contract)
+    {
+        var typed = attribute.EnumerateObject().First();
+        var value = typed.Value;
+        if (typed.NameEquals("N"u8)) json.WriteRawValue(value.GetString()!);
+        else if (typed.NameEquals("NULL"u8)) json.WriteNullValue();
+        else if (typed.NameEquals("L"u8)) WriteArray(json, value, element => WritePlain(json, element, ElementOf(contract)));
+        else if (typed.NameEquals("NS"u8)) WriteArray(json, value, number => json.WriteRawValue(number.GetString()!));
+        else if (!typed.NameEquals("M"u8)) value.WriteTo(json);
+        else
+        {
+            json.WriteStartObject();
+            WritePlainMembers(json, value, contract);
+            json.WriteEndObject();
+        }
+    }
+
     private void WriteMap(Utf8JsonWriter json, JsonElement map, JsonTypeInfo? contract)
     {
         json.WriteStartObject("M"u8);
-        foreach (var member in map.EnumerateObject())
-        {
-            json.WritePropertyName(member.Name);
-            Write(json, member.Value, ContractOf(contract, member.Name));
-        }
+        foreach (var member in map.EnumerateObject()) WriteMember(json, member, contract);
         json.WriteEndObject();
     }
 

@@ -1,38 +1,43 @@
-using System.Collections.Frozen;
-using System.Globalization;
 using System.Text.Json;
-using System.Text.Json.Serialization.Metadata;
-using System.Text.RegularExpressions;
 
 namespace KvStore.Client.Tables;
 
 /// <summary>
 /// Turns the interpolated strings of one request into DynamoDB's expressions. Every name and value becomes a placeholder, so that
-/// no word is reserved, and no value is parsed. Used by one caller.
+/// no word is reserved, and no value is parsed. The node checks the syntax. Used by one caller.
+/// <para>Its methods throw <see cref="ArgumentException"/> for a name that the type lacks. With a misspelled name, a condition
+/// would be false, and an update would add an attribute that no read shows.</para>
 /// </summary>
-internal sealed partial class ExpressionBuilder(ItemMapping mapping)
+internal sealed class ExpressionBuilder(ItemMapping mapping, KnownTable table)
 {
-    private const string QuoteAdvice = " Put the name of any other attribute in backticks.";
-
-    private static readonly FrozenSet<string> Keywords = FrozenSet.Create(
-        StringComparer.OrdinalIgnoreCase, "AND", "OR", "NOT", "BETWEEN", "IN", "SET", "REMOVE", "ADD", "DELETE");
-
     private readonly Dictionary<string, string> _placeholders = [];
-    private readonly List<(object? Value, JsonPropertyInfo? Member)> _values = [];
+    private readonly List<(object? Value, AttributePath Path)> _values = [];
 
-    /// <summary>The property that was named last. A value that follows is compared with it, or assigned to it.</summary>
-    private JsonPropertyInfo? _member;
-
-    /// <exception cref="ArgumentException">It names a property that the type lacks, or has a literal value.</exception>
-    public string Translate(FormattableString expression) => Tokens().Replace(expression.Format, token =>
+    /// <summary>Translates a condition, in which null and an empty set also match an attribute that is missing.</summary>
+    public string Condition(FormattableString condition)
     {
-        if (token.Groups["hole"].Success) return ValueOf(expression, token);
-        if (token.Groups["literal"].Success)
-            throw new ArgumentException(
-                $"The expression has a value in its text, at {token.Value}. Nothing was sent. "
-                + "Put each value in braces, without a format, as in $\"Stock > {0}\".");
-        return token.Groups["function"].Success || Keywords.Contains(token.Value) ? token.Value : PathOf(token);
-    });
+        var tokens = ExpressionToken.In(condition);
+        List<string> parts = [];
+        for (var at = 0; at < tokens.Length; at++)
+        {
+            var withMissing = ComparisonWithMissing(tokens.AsSpan(at));
+            if (withMissing is null && tokens[at] is { IsValue: true, Value: null })
+                throw new ArgumentException("A condition can have null only beside = or <>. Nothing was sent.");
+            parts.Add(withMissing ?? Translate(tokens, at));
+            if (withMissing is not null) at += 2;
+        }
+        return string.Join(' ', parts);
+    }
+
+    /// <summary>Translates an update. An assignment of a value that items leave out becomes a removal.</summary>
+    public string Update(FormattableString update)
+    {
+        var actions = ActionsOf(ExpressionToken.In(update)).Select(action => IsRemoval(action.Clause, action.Tokens)
+            ? (Clause: "REMOVE", Text: Resolve(action.Tokens[0]).Text)
+            : (action.Clause, Text: string.Join(' ', action.Tokens.Select((_, at) => Translate(action.Tokens, at)))));
+        var clauses = actions.GroupBy(action => action.Clause, action => action.Text);
+        return string.Join(' ', clauses.Select(clause => $"{clause.Key} {string.Join(", ", clause)}"));
+    }
 
     /// <summary>Returns the placeholder of an attribute. It shows the name, if it can, because errors quote it.</summary>
     public string NameOf(string name)
@@ -53,54 +58,95 @@ internal sealed partial class ExpressionBuilder(ItemMapping mapping)
         }
         if (_values.Count == 0) return;
         json.WriteStartObject("ExpressionAttributeValues");
-        foreach (var (index, (value, member)) in _values.Index())
+        foreach (var (index, (value, path)) in _values.Index())
         {
             json.WritePropertyName($":{index}");
-            mapping.WriteValue(json, value, member);
+            mapping.Operands.Write(json, value, path);
         }
         json.WriteEndObject();
     }
 
-    [GeneratedRegex("""
-        \{(?<hole>[0-9]+)\}
-        | (?<function>\w+)(?=\s*\()
-        | (?<step>`[^`]+`|[\p{L}_]\w*) (?: \.(?<step>`[^`]+`|[\p{L}_]\w*) | (?<step>\[[0-9]+\]) )*
-        | (?<literal>[0-9"'{:\#]\S*)
-        """, RegexOptions.IgnorePatternWhitespace)]
-    private static partial Regex Tokens();
-
-    /// <summary>Whether every attribute of such a value is one of its declared properties.</summary>
-    private static bool IsClosed(JsonTypeInfo contract) =>
-        contract is { Kind: JsonTypeInfoKind.Object, PolymorphismOptions: null }
-        && !contract.Properties.Any(member => member.IsExtensionData);
-
-    private string ValueOf(FormattableString expression, Match hole)
+    /// <summary>Splits an update at its clauses, and at the commas that are outside parentheses.</summary>
+    private static IEnumerable<(string Clause, ExpressionToken[] Tokens)> ActionsOf(ExpressionToken[] tokens)
     {
-        _values.Add((expression.GetArgument(int.Parse(hole.Groups["hole"].ValueSpan, CultureInfo.InvariantCulture)), _member));
+        var clause = "";
+        var start = 0;
+        var depth = 0;
+        foreach (var (at, token) in tokens.Index())
+        {
+            if (token.Text is "(" or ")") depth += token.Text == "(" ? 1 : -1;
+            var beginsClause = token.Text is "SET" or "REMOVE" or "ADD" or "DELETE";
+            if (!beginsClause && (token.Text != "," || depth > 0)) continue;
+            if (at > 0) yield return (clause, tokens[start..at]);
+            if (beginsClause) clause = token.Text;
+            start = at + 1;
+        }
+        yield return (clause, tokens[start..]);
+    }
+
+    private bool IsRemoval(string clause, ExpressionToken[] action) =>
+        clause == "SET" && action is [{ IsPath: true } path, { Text: "=" }, { IsValue: true } assigned]
+        && ItemMapping.IsLeftOut(Resolve(path).Path, assigned.Value, table);
+
+    /// <summary>Returns null unless the tokens begin with a comparison of a path and null or an empty set.</summary>
+    private string? ComparisonWithMissing(ReadOnlySpan<ExpressionToken> tokens)
+    {
+        if (tokens is not [var left, { Text: "=" or "<>" } comparison, var right, ..]) return null;
+        var (subject, operand) = left.IsPath ? (left, right) : (right, left);
+        if (!subject.IsPath || !operand.IsValue) return null;
+        var (name, path) = Resolve(subject);
+        if (operand.Value is not null)
+        {
+            var function = comparison.Text == "=" ? "attribute_not_exists" : "attribute_exists";
+            return ItemMapping.IsLeftOut(path, operand.Value, table) ? $"{function}({name})" : null;
+        }
+        var none = ValueOf(null, AttributePath.Unknown);
+
+        // Each begins with NOT, because double parentheses are refused, and the comparison may have its own.
+        return comparison.Text == "="
+            ? $"NOT (attribute_exists({name}) AND {name} <> {none})"
+            : $"NOT (attribute_not_exists({name}) OR {name} = {none})";
+    }
+
+    private string Translate(ExpressionToken[] tokens, int at) => tokens[at] switch
+    {
+        { IsValue: true } operand => ValueOf(operand.Value, SubjectOf(tokens, at)),
+        { IsPath: true } path => Resolve(path).Text,
+        var other => other.Text,
+    };
+
+    /// <summary>Returns the path with which a value is compared, or to which it is assigned or added.</summary>
+    private AttributePath SubjectOf(ExpressionToken[] tokens, int at)
+    {
+        var isOnLeft = tokens.AsSpan(at + 1) is [{ IsComparison: true } or { Text: "IN" or "BETWEEN" }, ..];
+        var place = isOnLeft
+            ? Array.FindIndex(tokens, at, token => token.IsPath)
+            : Array.FindLastIndex(tokens, at, token => token.IsPath);
+        if (place < 0) return AttributePath.Unknown;
+        var path = Resolve(tokens[place]).Path;
+        return (tokens.AsSpan(0, place) is [.., var function, { Text: "(" }] ? function.Text : "") switch
+        {
+            "size" or "begins_with" or "attribute_type" => AttributePath.Unknown,
+            "contains" => mapping.ElementOf(path),
+            _ => path,
+        };
+    }
+
+    private string ValueOf(object? value, AttributePath path)
+    {
+        _values.Add((value, path));
         return $":{_values.Count - 1}";
     }
 
-    private string PathOf(Match path)
+    private (string Text, AttributePath Path) Resolve(ExpressionToken token)
     {
-        var translated = "";
-        var contract = (JsonTypeInfo?)mapping.Contract;
-        foreach (var step in path.Groups["step"].Captures.Select(capture => capture.Value))
+        var text = "";
+        var path = mapping.Root;
+        foreach (var (name, kind) in token.Steps)
         {
-            if (step[0] == '[')
-            {
-                translated += step;
-                contract = mapping.Values.ElementOf(contract);
-                continue;
-            }
-            var name = step.Trim('`');
-            _member = AttributeValues.MemberOf(contract, name);
-
-            // With a misspelled name, a condition would be false, and an update would add an attribute that no read shows.
-            if (_member is null && name == step && contract is not null && IsClosed(contract))
-                throw ItemMapping.NoMember(contract, name, QuoteAdvice);
-            translated += translated.Length == 0 ? NameOf(name) : $".{NameOf(name)}";
-            contract = mapping.Values.ContractOf(contract, name);
+            path = kind == PathStepKind.Index ? mapping.ElementOf(path) : mapping.Step(path, name, kind == PathStepKind.Property);
+            text += kind == PathStepKind.Index ? $"[{name}]" : $".{NameOf(name)}";
         }
-        return translated;
+        return (text[1..], path);
     }
 }

@@ -1,4 +1,5 @@
 using System.Buffers;
+using System.Collections;
 using System.Runtime.CompilerServices;
 using System.Text.Json;
 using System.Text.Json.Serialization.Metadata;
@@ -8,17 +9,50 @@ namespace KvStore.Client.Tables;
 
 /// <summary>
 /// Converts the documents of one type to a table's items and back. Thread-safe.
-/// <para>Invariant: an empty set and an index's null key, which an item cannot hold, are left out and are read back.</para>
+/// <para>Invariant: an index's null key, which an item cannot hold, is left out, and is read as null.</para>
 /// </summary>
 internal sealed class ItemMapping(Type type, JsonSerializerOptions options)
 {
-    private static readonly ConditionalWeakTable<JsonPropertyInfo, JsonSerializerOptions> OptionsOfMember = [];
-
     private readonly JsonContracts _contracts = JsonContracts.Of(options);
 
-    public JsonTypeInfo Contract => field ??= _contracts.For(type);
+    private JsonTypeInfo Contract => field ??= _contracts.For(type);
 
-    public AttributeValues Values => field ??= new AttributeValues(_contracts);
+    private AttributeValues Values => field ??= new AttributeValues(_contracts);
+
+    /// <summary>The path of the item itself.</summary>
+    public AttributePath Root { get; } = new("", type);
+
+    public OperandWriter Operands => field ??= new OperandWriter(_contracts, Values);
+
+    /// <summary>Returns the path of one of the item's own attributes.</summary>
+    public AttributePath PathOf(string attribute) => Step(Root, attribute, mustBeDeclared: false);
+
+    /// <summary>Returns the path of an object's member or of a dictionary's value.</summary>
+    /// <exception cref="ArgumentException">The member must be declared, and is not.</exception>
+    public AttributePath Step(AttributePath parent, string name, bool mustBeDeclared)
+    {
+        var owner = ContractOf(parent);
+        var member = AttributeValues.MemberOf(owner, name);
+        if (member is null && mustBeDeclared && owner is not null && IsClosed(owner))
+            throw NoMember(owner, name, " Put the name of any other attribute in backticks.");
+        var isFirst = parent.Name.Length == 0;
+        var declared = owner?.Kind == JsonTypeInfoKind.Dictionary ? owner.ElementType : member?.PropertyType;
+        return isFirst
+            ? new AttributePath(name, declared, member) { Attribute = name }
+            : new AttributePath($"{parent.Name}.{name}", declared, member);
+    }
+
+    /// <summary>Returns the path of a collection's element.</summary>
+    public AttributePath ElementOf(AttributePath parent) =>
+        new($"{parent.Name}[]", ContractOf(parent) is { Kind: JsonTypeInfoKind.Enumerable } owner ? owner.ElementType : null);
+
+    /// <summary>Whether an item leaves out an attribute that has this value.</summary>
+    public static bool IsLeftOut(AttributePath path, object? value, KnownTable table) => value switch
+    {
+        null => path.Attribute is { } name && table.KeyTypes.ContainsKey(name),
+        IEnumerable elements and not string => AttributeValues.IsSet(path.Member) && !elements.Cast<object>().Any(),
+        _ => false,
+    };
 
     /// <summary>Writes a document's JSON as an item.</summary>
     public void WriteItem(Utf8JsonWriter json, ReadOnlyMemory<byte> document, KnownTable table)
@@ -29,14 +63,8 @@ internal sealed class ItemMapping(Type type, JsonSerializerOptions options)
         json.WriteStartObject();
         foreach (var member in parsed.RootElement.EnumerateObject())
         {
-            var name = member.Name;
-            var contract = Values.ContractOf(Contract, name);
-            var isNullKey = member.Value.ValueKind == JsonValueKind.Null && table.KeyTypes.ContainsKey(name);
-            var isEmptySet = member.Value.ValueKind == JsonValueKind.Array && member.Value.GetArrayLength() == 0
-                && IsSet(AttributeValues.MemberOf(Contract, name));
-            if (isNullKey || isEmptySet) continue;
-            json.WritePropertyName(name);
-            Values.Write(json, member.Value, contract);
+            var isNullKey = member.Value.ValueKind == JsonValueKind.Null && table.KeyTypes.ContainsKey(member.Name);
+            if (!isNullKey) Values.WriteMember(json, member, Contract);
         }
         json.WriteEndObject();
     }
@@ -47,25 +75,15 @@ internal sealed class ItemMapping(Type type, JsonSerializerOptions options)
         var bytes = new ArrayBufferWriter<byte>();
         using var json = new Utf8JsonWriter(bytes);
         json.WriteStartObject();
-        AttributeValues.WritePlainMembers(json, item);
+        Values.WritePlainMembers(json, item, Contract);
         foreach (var member in Contract.Properties)
         {
             var isNullableKey = member.IsSetNullable && table.KeyTypes.ContainsKey(member.Name);
-            if (!(isNullableKey || IsSet(member)) || item.TryGetProperty(member.Name, out _)) continue;
-            json.WritePropertyName(member.Name);
-            json.WriteRawValue(isNullableKey ? "null"u8 : "[]"u8);
+            if (isNullableKey && !item.TryGetProperty(member.Name, out _)) json.WriteNull(member.Name);
         }
         json.WriteEndObject();
         json.Flush();
         return bytes.WrittenMemory;
-    }
-
-    /// <summary>Writes a value of a key or an expression, as the property that it belongs to would store it.</summary>
-    public void WriteValue(Utf8JsonWriter json, object? value, JsonPropertyInfo? member)
-    {
-        var contract = value is null ? null : ContractOf(value.GetType(), member);
-        var plain = contract is null ? default : JsonSerializer.SerializeToElement(value, contract);
-        Values.Write(json, plain, contract);
     }
 
     /// <summary>Returns the type that a property has as a key: S, N or B.</summary>
@@ -74,7 +92,7 @@ internal sealed class ItemMapping(Type type, JsonSerializerOptions options)
     {
         var member = AttributeValues.MemberOf(Contract, name) ?? throw NoMember(Contract, name, "");
         var declared = Nullable.GetUnderlyingType(member.PropertyType) ?? member.PropertyType;
-        var contract = ContractOf(declared, member);
+        var contract = Operands.ContractOf(new AttributePath(name, declared, member)) ?? _contracts.For(declared);
         if (AttributeValues.IsBytes(contract)) return "B";
         // Only a converter's output shows whether it writes numbers. A class may not survive that without its constructor.
         if (contract.Kind == JsonTypeInfoKind.None && !declared.IsValueType) return "S";
@@ -90,12 +108,14 @@ internal sealed class ItemMapping(Type type, JsonSerializerOptions options)
         };
     }
 
-    public static ArgumentException NoMember(JsonTypeInfo owner, string name, string advice) => new(
+    /// <summary>Whether every attribute of such a value is one of its declared properties.</summary>
+    private static bool IsClosed(JsonTypeInfo contract) =>
+        contract is { Kind: JsonTypeInfoKind.Object, PolymorphismOptions: null }
+        && !contract.Properties.Any(member => member.IsExtensionData);
+
+    private static ArgumentException NoMember(JsonTypeInfo owner, string name, string advice) => new(
         $"{owner.Type.Name} has no property with the JSON name '{name}'. Nothing was sent. "
         + $"Use one of these: {string.Join(", ", owner.Properties.Select(member => member.Name))}.{advice}");
-
-    private static bool IsSet(JsonPropertyInfo? member) =>
-        member is { CustomConverter: null, Get: not null } && AttributeValues.IsSet(member.PropertyType);
 
     /// <summary>An enum's converter writes a number for a value without a name, such as 0.</summary>
     private static object SampleOf(Type type) =>
@@ -103,22 +123,6 @@ internal sealed class ItemMapping(Type type, JsonSerializerOptions options)
             ? values.GetValue(0)!
             : RuntimeHelpers.GetUninitializedObject(type);
 
-    private JsonTypeInfo ContractOf(Type valueType, JsonPropertyInfo? member)
-    {
-        if (member is null || (member.CustomConverter is null && member.NumberHandling is null)) return _contracts.For(valueType);
-        var ofMember = OptionsOfMember.GetValue(member, OptionsOf);
-        var isDeclared = member.PropertyType.IsAssignableFrom(valueType) && member.CustomConverter?.CanConvert(valueType) != true;
-        return ofMember.GetTypeInfo(isDeclared ? member.PropertyType : valueType);
-    }
-
-    private JsonSerializerOptions OptionsOf(JsonPropertyInfo member)
-    {
-        var copy = new JsonSerializerOptions(_contracts.Options)
-        {
-            NumberHandling = member.NumberHandling ?? _contracts.Options.NumberHandling,
-        };
-        if (member.CustomConverter is { } converter) copy.Converters.Insert(0, converter);
-        copy.MakeReadOnly();
-        return copy;
-    }
+    private JsonTypeInfo? ContractOf(AttributePath path) =>
+        path is { Type: { } declared, Member: null or { CustomConverter: null } } ? _contracts.For(declared) : null;
 }

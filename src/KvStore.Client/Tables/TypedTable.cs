@@ -1,5 +1,6 @@
 using System.Buffers.Text;
 using System.Runtime.InteropServices;
+using System.Text;
 using System.Text.Json;
 using KvStore.Transport;
 using KvStore.Wire;
@@ -40,7 +41,7 @@ internal sealed class TypedTable<T>(TableRequests requests, JsonSerializerOption
     public Task<bool> PutIfAsync(T item, FormattableString condition, CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(condition);
-        return Put(item, (expressions, _) => expressions.Translate(condition), cancellationToken);
+        return Put(item, (expressions, _) => expressions.Condition(condition), cancellationToken);
     }
 
     public Task<T?> UpdateAsync(
@@ -52,8 +53,8 @@ internal sealed class TypedTable<T>(TableRequests requests, JsonSerializerOption
             TableAction.UpdateItem,
             (json, table) =>
             {
-                var expressions = new ExpressionBuilder(_mapping);
-                json.WriteString("UpdateExpression", expressions.Translate(update));
+                var expressions = new ExpressionBuilder(_mapping, table);
+                json.WriteString("UpdateExpression", expressions.Update(update));
                 json.WriteString("ReturnValues", "ALL_NEW");
                 WriteExistingItem(json, key, condition, expressions, table);
             },
@@ -64,7 +65,7 @@ internal sealed class TypedTable<T>(TableRequests requests, JsonSerializerOption
     public Task<bool> DeleteAsync(
         TableKey key, FormattableString? condition = null, CancellationToken cancellationToken = default) => Run(
         TableAction.DeleteItem,
-        (json, table) => WriteExistingItem(json, key, condition, new ExpressionBuilder(_mapping), table),
+        (json, table) => WriteExistingItem(json, key, condition, new ExpressionBuilder(_mapping, table), table),
         static (reply, _) => reply is not null,
         cancellationToken);
 
@@ -79,6 +80,13 @@ internal sealed class TypedTable<T>(TableRequests requests, JsonSerializerOption
         options is { IsDescending: true }
             ? throw new ArgumentException("A scan has no order. Nothing was sent. Use QueryAsync.", nameof(options))
             : ReadPage(keys: null, options ?? new TableQuery(), cancellationToken);
+
+    /// <summary>JSON would replace an unpaired surrogate, so that different keys named one item.</summary>
+    private static void RequireValidText(object? key)
+    {
+        if (key is string text && Encoding.UTF8.GetString(Encoding.UTF8.GetBytes(text)) != text)
+            throw new ArgumentException("A key has an unpaired surrogate. Nothing was sent. Use valid Unicode text, or bytes.");
+    }
 
     private static void WriteCursor(Utf8JsonWriter json, string cursor)
     {
@@ -101,10 +109,11 @@ internal sealed class TypedTable<T>(TableRequests requests, JsonSerializerOption
             TableAction.PutItem,
             (json, table) =>
             {
+                foreach (var name in table.Key) RequireValidText(_mapping.PathOf(name).Member?.Get?.Invoke(item));
                 json.WritePropertyName("Item");
                 _mapping.WriteItem(json, document, table);
                 if (condition is null) return;
-                var expressions = new ExpressionBuilder(_mapping);
+                var expressions = new ExpressionBuilder(_mapping, table);
                 json.WriteString("ConditionExpression", condition(expressions, table));
                 expressions.WritePlaceholders(json);
             },
@@ -116,9 +125,9 @@ internal sealed class TypedTable<T>(TableRequests requests, JsonSerializerOption
         keys is null ? TableAction.Scan : TableAction.Query,
         (json, table) =>
         {
-            var expressions = new ExpressionBuilder(_mapping);
-            if (keys is not null) json.WriteString("KeyConditionExpression", expressions.Translate(keys));
-            if (query.Filter is { } filter) json.WriteString("FilterExpression", expressions.Translate(filter));
+            var expressions = new ExpressionBuilder(_mapping, table);
+            if (keys is not null) json.WriteString("KeyConditionExpression", expressions.Condition(keys));
+            if (query.Filter is { } filter) json.WriteString("FilterExpression", expressions.Condition(filter));
             expressions.WritePlaceholders(json);
             if (query.Index is not null) json.WriteString("IndexName", query.Index);
             if (query.IsDescending) json.WriteBoolean("ScanIndexForward", false);
@@ -162,7 +171,8 @@ internal sealed class TypedTable<T>(TableRequests requests, JsonSerializerOption
         foreach (var (name, part) in table.Key.Zip(parts))
         {
             json.WritePropertyName(name);
-            _mapping.WriteValue(json, part, AttributeValues.MemberOf(_mapping.Contract, name));
+            RequireValidText(part);
+            _mapping.Operands.Write(json, part, _mapping.PathOf(name));
         }
         json.WriteEndObject();
     }
@@ -174,7 +184,7 @@ internal sealed class TypedTable<T>(TableRequests requests, JsonSerializerOption
         WriteKey(json, key, table);
         var exists = $"attribute_exists({expressions.NameOf(table.Key[0])})";
         // It is repeated, because double parentheses are refused, and the condition may have its own.
-        var whole = condition is null ? exists : $"{exists} AND ({expressions.Translate(condition)} AND {exists})";
+        var whole = condition is null ? exists : $"{exists} AND ({expressions.Condition(condition)} AND {exists})";
         json.WriteString("ConditionExpression", whole);
         expressions.WritePlaceholders(json);
     }

@@ -14,6 +14,8 @@ namespace KvStore.Client.Typed;
 /// <summary>The reads and commands of the typed API, for either kind of bucket. Each failure throws. Thread-safe.</summary>
 internal sealed class BucketKeys(KvClient client, BucketName name)
 {
+    private static readonly GetOptions Repairing = new() { Monotonic = true };
+
     public KvClient Client => client;
 
     public BucketName Name => name;
@@ -23,10 +25,7 @@ internal sealed class BucketKeys(KvClient client, BucketName name)
         ?? throw new KvException(
             $"There is no bucket '{name}'. Nothing was done. Create it with EnsureBucketAsync, or let the account use it.");
 
-    /// <param name="key">The key.</param>
-    /// <param name="repairs">Whether to repair the replicas first, whose differences can fail a transaction's check.</param>
-    /// <param name="cancelled">Cancels the wait.</param>
-    public async Task<StoredValues> Read(Key key, bool repairs, CancellationToken cancelled)
+    public async Task<StoredValues> Read(Key key, ReadPurpose purpose, CancellationToken cancelled)
     {
         var definition = await Definition(cancelled);
         if (definition.IsStrong)
@@ -35,12 +34,16 @@ internal sealed class BucketKeys(KvClient client, BucketName name)
             return new StoredValues(
                 strong.Data is { } data ? [data] : [], new WatchedKey(key.Memory, strong.Version, strong.Data is not null));
         }
-        var call = new ReadCall(new BucketKey(name, key), new GetOptions { Monotonic = repairs }, client.Options.RequestTimeout);
-        var read = (await client.Send(call with { WantsState = true }, cancelled)).EnsureKnown();
+        var options = purpose == ReadPurpose.RepeatedTransaction ? Repairing : GetOptions.Default;
+        var call = new ReadCall(new BucketKey(name, key), options, client.Options.RequestTimeout)
+        {
+            WantsState = true,
+            WantsContext = purpose == ReadPurpose.Edit,
+        };
+        var read = (await client.Send(call, cancelled)).EnsureKnown();
         var state = read.State!;
-        var siblings = SiblingView.Shown(state, definition.Conflicts, client.WallMilliseconds)
-            .OrderBy(sibling => (sibling.Timestamp.Value, sibling.Dot))
-            .ToList();
+        List<Sibling> siblings = [.. SiblingView.Shown(state, definition.Conflicts, client.WallMilliseconds)];
+        siblings.Sort(static (one, other) => (one.Timestamp, one.Dot).CompareTo((other.Timestamp, other.Dot)));
         var watched = new WatchedKey(key.Memory, ObjectView.StampOf(state), siblings.Count > 0) { SeesHiddenValues = true };
         var allExpire = siblings.Count > 0 && siblings.TrueForAll(sibling => sibling.ExpiresAt != 0);
         return new StoredValues(siblings.ConvertAll(sibling => sibling.Value), watched)
@@ -169,4 +172,16 @@ internal sealed class BucketKeys(KvClient client, BucketName name)
         /// <summary>To a node that coordinates a transaction.</summary>
         Coordinator,
     }
+}
+
+/// <summary>What a read of the typed API is for.</summary>
+internal enum ReadPurpose
+{
+    Value,
+
+    /// <summary>A write with the causal context will follow.</summary>
+    Edit,
+
+    /// <summary>The replicas are repaired first, because their differences may have failed the transaction's check.</summary>
+    RepeatedTransaction,
 }

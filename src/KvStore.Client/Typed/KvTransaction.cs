@@ -12,9 +12,9 @@ namespace KvStore.Client.Typed;
 /// <para>Invariant: the writes of each key are applied in the order of the body's calls.</para>
 /// </summary>
 /// <param name="keys">The bucket.</param>
-/// <param name="repairs">Whether reads repair the replicas first, whose differences may have failed an earlier run.</param>
+/// <param name="purpose">Whether this run repeats an earlier one.</param>
 /// <param name="cancelled">Cancels the waits.</param>
-internal sealed class KvTransaction(BucketKeys keys, bool repairs, CancellationToken cancelled) : IKvTransaction
+internal sealed class KvTransaction(BucketKeys keys, ReadPurpose purpose, CancellationToken cancelled) : IKvTransaction
 {
     private static readonly TimeSpan LongestPause = TimeSpan.FromMilliseconds(100);
 
@@ -42,8 +42,10 @@ internal sealed class KvTransaction(BucketKeys keys, bool repairs, CancellationT
         var client = keys.Client;
         var deadline = client.Now + conflictTimeout;
         var pause = TimeSpan.Zero;
-        while (!await new KvTransaction(keys, repairs: pause > TimeSpan.Zero, cancelled).Run(body))
+        var purpose = ReadPurpose.Value;
+        while (!await new KvTransaction(keys, purpose, cancelled).Run(body))
         {
+            purpose = ReadPurpose.RepeatedTransaction;
             if (client.Now >= deadline)
                 throw ResultExtensions.Failure(
                     WriteStatus.Mismatch,
@@ -71,7 +73,7 @@ internal sealed class KvTransaction(BucketKeys keys, bool repairs, CancellationT
             if (_writes.TryGetValue(name, out var written))
                 return written.Value is { } bytes ? typed.Deserialize(name, bytes) : default;
             if (_queuedKeys.Contains(name)) throw ReadAfterWrite(name);
-            if (!_reads.TryGetValue(name, out read)) _reads[name] = read = keys.Read(name, repairs, cancelled);
+            if (!_reads.TryGetValue(name, out read)) _reads[name] = read = keys.Read(name, purpose, cancelled);
         }
         var stored = await read;
         await typed.CheckMerge(cancelled);

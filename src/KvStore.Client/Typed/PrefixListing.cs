@@ -4,8 +4,10 @@ using System.Text;
 using System.Text.Unicode;
 using KvStore.Client.Requests;
 using KvStore.Core.Buckets;
+using KvStore.Core.Calls;
 using KvStore.Core.Identity;
 using KvStore.Core.Placement;
+using KvStore.Core.RollingUpgrade;
 using KvStore.Wire;
 
 namespace KvStore.Client.Typed;
@@ -68,7 +70,8 @@ internal sealed class PrefixListing(BucketKeys bucket, byte[] prefix)
         // Few keys of a page may have the prefix, unless it is empty or selects their slot.
         var pageKeys = slot is null && prefix.Length > 0 ? PageKeys : wanted;
         var ring = await Client.GetRingAsync();
-        await foreach (var listed in KeyPages.Read(ring, from, start => Fetch(start, pageKeys, cancelled), end))
+        var pattern = Version7.ListsByPattern(ring.Level) ? PatternOfPrefix() : null;
+        await foreach (var listed in KeyPages.Read(ring, from, start => Fetch(start, pageKeys, pattern, cancelled), end))
         {
             var isOnEarlierPage = after is not null && definition.TokenOf(listed.Key) <= after;
             if (isOnEarlierPage || !listed.Key.Span.StartsWith(prefix)) continue;
@@ -82,16 +85,23 @@ internal sealed class PrefixListing(BucketKeys bucket, byte[] prefix)
     private int? SlotOfPrefix(KeyPlacement placement) => placement switch
     {
         KeyPlacement.Together => HashSlot.Of(bucket.Name),
-        KeyPlacement.Tag when HashSlot.TagOf(prefix).Length < prefix.Length => HashSlot.Of(prefix),
+        KeyPlacement.Tag => HashSlot.OfPrefix(prefix),
         _ => null,
     };
 
+    /// <summary>Returns a pattern by which the nodes can leave out most other keys; null if there is none.</summary>
+    private Key? PatternOfPrefix()
+    {
+        var start = GlobPattern.LiteralStartOf(prefix.AsSpan(0, Math.Min(prefix.Length, StoredRange.MaxPatternBytes - 1)));
+        return start.IsEmpty ? null : Key.Create((byte[])[.. start, (byte)'*']);
+    }
+
     /// <summary>Each attempt goes to another node.</summary>
-    private async Task<ListResult> Fetch(ScanPosition from, int pageKeys, CancellationToken cancelled)
+    private async Task<ListResult> Fetch(ScanPosition from, int pageKeys, Key? pattern, CancellationToken cancelled)
     {
         for (var attempt = 1; ; attempt++)
         {
-            var call = new ListCall(bucket.Name, from, pageKeys, attempt, Client.Options.RequestTimeout);
+            var call = new ListCall(bucket.Name, from, pageKeys, attempt, Client.Options.RequestTimeout) { Pattern = pattern };
             var listed = await Client.Send(call, cancelled);
             if (listed.Page is not null) return listed;
             if (DenialText.IsDenial(listed.Problem)) throw new KvException(listed.Problem);

@@ -26,17 +26,20 @@ internal sealed class TypedKeys<T>(BucketKeys keys, BucketOptions<T> options)
                 + "Nothing was changed. Remove BucketOptions.Merge, or use a bucket with the policy Siblings.");
     }
 
-    public async Task<(T? Value, StoredValues Stored)> Read(Key key, CancellationToken cancelled)
+    public async Task<(T? Value, StoredValues Stored)> Read(Key key, ReadPurpose purpose, CancellationToken cancelled)
     {
         await CheckMerge(cancelled);
-        var stored = await keys.Read(key, repairs: false, cancelled);
+        var stored = await keys.Read(key, purpose, cancelled);
         return (ValueOf(key, stored), stored);
     }
 
     /// <summary>Returns the siblings merged, or the type's default if there are none.</summary>
-    public T? ValueOf(Key key, StoredValues stored) => stored.Siblings.Count == 0
-        ? default
-        : stored.Siblings.Select(bytes => Deserialize(key, bytes)).Aggregate(options.Merge ?? ((_, later) => later));
+    public T? ValueOf(Key key, StoredValues stored) => stored.Siblings.Count switch
+    {
+        0 => default,
+        1 => Deserialize(key, stored.Siblings[0]),
+        _ => stored.Siblings.Select(bytes => Deserialize(key, bytes)).Aggregate(options.Merge ?? ((_, later) => later)),
+    };
 
     public TypedWrite WriteOf(T value, KeyExpiry expiry, string parameter = "value")
     {

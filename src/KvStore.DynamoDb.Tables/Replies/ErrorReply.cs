@@ -49,6 +49,9 @@ internal sealed record ErrorReply(string Type, string Message)
 internal sealed class ProtocolException(ErrorReply error) : Exception(error.Message)
 {
     public ErrorReply Error => error;
+
+    /// <summary>The message without DynamoDB's wording, for the .NET client.</summary>
+    public string PlainMessage { get; init; } = error.Message;
 }
 
 /// <summary>The HTTP status of an error.</summary>

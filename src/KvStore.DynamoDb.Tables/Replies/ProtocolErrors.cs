@@ -30,10 +30,15 @@ internal static class ProtocolErrors
         "The security token included in the request is invalid. Nothing was changed. "
         + "Use the access key of an enabled account. kv account access-key add creates one.");
 
-    public static ProtocolException AccessDenied(string account, string operation, string resource) => New(
-        "AccessDeniedException",
-        $"User: arn:aws:iam::{Arns.Account}:user/{account} is not authorized to perform: dynamodb:{operation} "
-        + $"on resource: {resource}");
+    public static ProtocolException AccessDenied(string account, string operation, string table, string reason)
+    {
+        var message = $"User: arn:aws:iam::{Arns.Account}:user/{account} is not authorized to perform: dynamodb:{operation} "
+            + $"on resource: {Arns.OfTable(table)}. {reason}";
+        return new ProtocolException(new ErrorReply($"{Service}AccessDeniedException", message))
+        {
+            PlainMessage = $"Table '{table}': {reason}",
+        };
+    }
 
     public static ProtocolException Forbidden(string message) =>
         New("AccessDeniedException", message, ReplyStatus.Forbidden);

@@ -32,7 +32,7 @@ internal sealed class ProjectionStore(KvClient client, BucketName bucket, KvProj
     public async Task<T?> Get<T>(string key, IValueSerializer<T>? serializer, CancellationToken cancelled) =>
         await client.FindBucket(bucket, cancelled) is null
             ? default
-            : (await KeysOf(serializer).Read(CheckedArguments.KeyOf(key), cancelled)).Value;
+            : (await KeysOf(serializer).Read(CheckedArguments.KeyOf(key), ReadPurpose.Value, cancelled)).Value;
 
     public async Task<ProjectionPosition> Position(CancellationToken cancelled) =>
         OrInitial(await Get<ProjectionPosition>(ProjectionKeys.Position, serializer: null, cancelled));
@@ -49,7 +49,7 @@ internal sealed class ProjectionStore(KvClient client, BucketName bucket, KvProj
         ProjectionPosition expected, Func<ProjectionTransaction, Task<ProjectionPosition>> body, CancellationToken cancelled)
     {
         var next = default(ProjectionPosition);
-        var transaction = new KvTransaction(_keys, repairs: false, cancelled);
+        var transaction = new KvTransaction(_keys, ReadPurpose.Value, cancelled);
         return await transaction.Run(Run) ? next : null;
 
         async Task Run(IKvTransaction keys)
@@ -91,7 +91,7 @@ internal sealed class ProjectionStore(KvClient client, BucketName bucket, KvProj
         if (problem == await Problem(cancelled)) return;
 
         // A conflict means that the position has changed, which outdates the report too.
-        await new KvTransaction(_keys, repairs: false, cancelled).Run(Store);
+        await new KvTransaction(_keys, ReadPurpose.Value, cancelled).Run(Store);
 
         async Task Store(IKvTransaction keys)
         {

@@ -62,12 +62,16 @@ internal static class ListingFormats
                 writer.Budget(message.Budget);
                 WriteType(writer, message.Only);
                 StoredPageFields.Write(writer, message.Stored);
+                if (message.Pattern is not { } pattern) return;
+                if (message.Stored is null) writer.Flag(false);
+                writer.Bytes(pattern.Span);
             },
             static (ref WireReader reader) => new(
                 reader.Request(), reader.Bucket(), Position(ref reader), reader.Count(WireLimits.MaxPage), reader.Budget())
             {
                 Only = TypeOrNone(ref reader),
                 Stored = StoredPageFields.RangeOrNone(ref reader),
+                Pattern = reader.HasMore ? StoredPageFields.PatternOrNone(ref reader) : null,
             }),
         new MessageFormat<ClientProtocol.KeysListed>(
             46,

@@ -47,6 +47,9 @@ internal static class StoredPageFields
             KeyOrNone(ref reader, Key.MaxLength))
         : null;
 
+    public static Key? PatternOrNone(ref WireReader reader) =>
+        KeyOrNone(ref reader, StoredRange.MaxPatternBytes) is { IsNone: false } pattern ? pattern : null;
+
     private static Key KeyOrNone(ref WireReader reader, int maxBytes) =>
         reader.Bytes(maxBytes) is { IsEmpty: false } bytes ? Key.Create(bytes) : default;
 }

@@ -98,14 +98,17 @@ public abstract class LargePartitionTests : IDisposable
         await Cluster.Replicas(node).Ask<ReplicaProtocol.ReplicaStored>(request, Timeout.InfiniteTimeSpan);
     }
 
-    private protected async Task Listed(int[] expected)
+    private protected async Task Listed(int[] expected, string? pattern = null)
     {
         var keys = new List<Key>();
         var next = (ScanPosition?)ScanPosition.Of(Partition, Cluster.Ring(0)!.PartitionCount);
         while (next is { } from && Cluster.Ring(0)!.PartitionOf(from.First) == Partition)
         {
             var page = (await Ask<ClientProtocol.KeysListed>(
-                new ClientProtocol.ListKeys(new RequestId(9, ++_requests), BucketName.Default, from, PageKeys, Budget))).Outcome;
+                new ClientProtocol.ListKeys(new RequestId(9, ++_requests), BucketName.Default, from, PageKeys, Budget)
+                {
+                    Pattern = pattern is null ? null : Key.Of(pattern),
+                })).Outcome;
             Assert.Equal(GetResult.Done, page.Result);
             Assert.InRange(page.Keys.Length, 0, PageKeys);
             Assert.All(page.Keys, key => Assert.True(key.IsAgreed));

@@ -33,6 +33,9 @@ internal static class HashSlot
         return Of(name[..Encoding.ASCII.GetBytes(bucket.Value, name)]);
     }
 
+    /// <summary>Returns the slot of all keys that begin with a prefix, or null if it has no whole tag.</summary>
+    public static int? OfPrefix(ReadOnlySpan<byte> prefix) => TagOf(prefix).Length < prefix.Length ? Of(prefix) : null;
+
     /// <summary>Returns the first token of a slot.</summary>
     public static Token StartOf(int slot) => new((ulong)slot << (64 - Bits));
 

@@ -34,6 +34,9 @@ internal static class Version7
     /// <summary>Whether every node runs the operations of .NET clients on tables.</summary>
     public static bool ServesTablesToClients(int level) => IsReached(level);
 
+    /// <summary>Whether a client's listing can carry a pattern.</summary>
+    public static bool ListsByPattern(int level) => IsReached(level);
+
     /// <summary>Whether an increment can be refused because it would discard a sibling.</summary>
     public static bool ChecksIncrements(int level) => IsReached(level);
 

@@ -13,6 +13,13 @@ internal static class GlobPattern
 
     private const int BacktrackingStepsPerByte = 32, ItemsPerPass = 64;
 
+    /// <summary>Returns the start of a pattern that has no special character. Every match begins with it.</summary>
+    public static ReadOnlySpan<byte> LiteralStartOf(ReadOnlySpan<byte> pattern)
+    {
+        var special = pattern.IndexOfAny(@"*?[\"u8);
+        return special < 0 ? pattern : pattern[..special];
+    }
+
     public static bool Matches(ReadOnlySpan<byte> pattern, ReadOnlySpan<byte> text)
     {
         int p = 0, t = 0, star = -1, from = 0;

@@ -64,7 +64,7 @@ internal sealed record Call(Operation Operation, JsonElement Json, Login Login, 
             _ => Access.ToTable(role, table),
         };
         return Login.Refusal(access) is { } reason
-            ? throw ProtocolErrors.AccessDenied(Login.Account, action, $"{Arns.OfTable(table)}. {reason}")
+            ? throw ProtocolErrors.AccessDenied(Login.Account, action, table, reason)
             : table;
     }
 

@@ -74,7 +74,7 @@ internal sealed class ClientTables(ITableService tables, ClientSender clients, A
         }
         catch (ProtocolException denial)
         {
-            replyTo.OnReply(new BadRequest(request.Request, DenialText.OfRequest(denial.Message)));
+            replyTo.OnReply(new BadRequest(request.Request, DenialText.OfRequest(denial.PlainMessage)));
         }
         catch (Exception failure)
         {

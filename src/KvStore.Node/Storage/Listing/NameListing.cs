@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using KvStore.Core.Buckets;
 using KvStore.Core.Calls;
 using KvStore.Core.Causality;
 using KvStore.Core.Coordination;
@@ -44,6 +45,11 @@ internal sealed class NameListing(StorageProtocol.ListNames request)
         var partition = request.Request.Partition;
         var keys = ImmutableArray.CreateBuilder<Key>();
         var (begin, end) = DataKeys.NamesOf(partition, request.Bucket.Name, request.Request.From.First);
+        if (EndOfMatches() is { } afterMatches)
+        {
+            if (ScanPosition.Of(afterMatches) <= request.Request.From) return new KeyPage([], Next: null);
+            end = DataKeys.NamesOf(partition, request.Bucket.Name, afterMatches).Begin;
+        }
         var entries = 0;
         var reads = 0;
         var keyBytes = 0;
@@ -87,8 +93,7 @@ internal sealed class NameListing(StorageProtocol.ListNames request)
         var ofBucket = DataKeys.States(partition, bucket.Name);
         var pattern = request.Request.Pattern is { } sent ? sent.Span : "*"u8;
         // States are stored in the order of their names, so the literal start of the pattern selects a range.
-        var literal = pattern.IndexOfAny(@"*?[\"u8);
-        byte[] prefix = [.. ofBucket, .. literal < 0 ? pattern : pattern[..literal]];
+        byte[] prefix = [.. ofBucket, .. GlobPattern.LiteralStartOf(pattern)];
         using var records = store.NewIterator(new IterateOptions { Prefix = prefix, FillCache = false });
         for (records.SeekToFirst(); records.Valid; records.Next())
         {
@@ -103,6 +108,14 @@ internal sealed class NameListing(StorageProtocol.ListNames request)
             if (isLive) page.Add(name.Key, token);
         }
         return page.Build();
+    }
+
+    /// <summary>Returns the token that follows the slot of a pattern with a whole tag; null if any token can match.</summary>
+    private Token? EndOfMatches()
+    {
+        if (request.Bucket.Placement != KeyPlacement.Tag || request.Request.Pattern is not { } pattern) return null;
+        var slot = HashSlot.OfPrefix(GlobPattern.LiteralStartOf(pattern.Span));
+        return slot < HashSlot.Count - 1 ? HashSlot.StartOf(slot.Value + 1) : null;
     }
 
     private bool TryIsLive(ReadOnlyMemory<byte> bytes, out bool isLive)
