@@ -9,6 +9,8 @@ namespace KvStore.Simulator.Applications;
 /// </summary>
 internal sealed class ShopWorkload(World world) : IApplicationWorkload
 {
+    public const string Table = "products";
+
     private const int Stock = 12;
 
     private static readonly BucketOptions<int[]> Union = new() { Merge = (one, other) => [.. one.Union(other).Order()] };
@@ -74,7 +76,7 @@ internal sealed class ShopWorkload(World world) : IApplicationWorkload
 
     private static string BucketOf(Call order) => order == Call.StrongOrder ? Strong : "default";
 
-    private static ITable<Product> ProductsOf(IKvClient client) => client.Table<Product>("products");
+    private static ITable<Product> ProductsOf(IKvClient client) => client.Table<Product>(Table);
 
     private static async Task<WriteStatus> StatusOf(Task call)
     {

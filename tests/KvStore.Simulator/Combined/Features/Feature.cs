@@ -121,7 +121,7 @@ internal sealed record Feature(string Name, Func<Testbed, Workload> Create)
 
     private static Workload Tables(Testbed testbed)
     {
-        var clients = new TableClients(testbed.World, testbed.Nodes) { OtherTables = [BackupRun.Table] };
+        var clients = new TableClients(testbed.World, testbed.Nodes) { OtherTables = [BackupRun.Table, ShopWorkload.Table] };
         return new Workload(clients.Fill, clients.Run, clients.Check);
     }
 }
