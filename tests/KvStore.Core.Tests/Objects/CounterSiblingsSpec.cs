@@ -211,6 +211,58 @@ public sealed class CounterSiblingsSpec
         Assert.Equal(["101"], Values());
     }
 
+    [Theory]
+    [InlineData(false, 0, 5000, 0)]
+    [InlineData(true, 0, 5000, 0)]
+    [InlineData(false, 9000, 5000, 9000)]
+    [InlineData(false, 5000, 9000, 9000)]
+    public void A_concurrent_expiry_does_not_shorten_the_life_of_a_number_that_takes_over_increments(
+        bool isInTransaction, long ofNumber, long ofIncrements, long expected)
+    {
+        var start = _primaries.Wall;
+        B.Merge(A.Run(IncrBy(5)));
+        if (isInTransaction) B.Run(Set("7"));
+        else B.Put("7", expiresAt: At(ofNumber));
+        A.Run(IncrBy(100), ExpireAt(At(ofIncrements)));
+
+        Assert.Equal(["107"], Values());
+        Assert.Equal(At(expected), A.Content.ExpiresAt);
+
+        B.Run(IncrBy(1));
+        Assert.Equal(["108"], Values());
+        Assert.Equal(At(expected), A.Content.ExpiresAt);
+
+        A.Run(ExpireAt(At(1000)));
+        Assert.Equal(["108"], Values());
+        Assert.Equal(At(1000), B.Content.ExpiresAt);
+
+        long At(long delay) => delay == 0 ? 0 : start + delay;
+    }
+
+    [Theory]
+    [InlineData(true, "7")]
+    [InlineData(false, "1002")]
+    public void Increments_stay_with_their_base_beside_a_number_from_a_transaction(bool isNumberLatest, string shown)
+    {
+        A.Put("1000");
+        A.Run(IncrBy(1));
+        if (isNumberLatest) A.Run(IncrBy(1));
+        B.Run(Set("7"));
+        if (!isNumberLatest) A.Run(IncrBy(1));
+
+        Assert.Equal(["1002", "7"], Values());
+        Assert.Equal(shown, A.Shown);
+    }
+
+    [Fact]
+    public void Numbers_from_concurrent_transactions_are_both_shown()
+    {
+        A.Run(Set("1"));
+        B.Run(Set("2"));
+
+        Assert.Equal(["1", "2"], Values());
+    }
+
     [Fact]
     public void A_zero_that_a_transaction_has_set_stays_beside_a_counter()
     {

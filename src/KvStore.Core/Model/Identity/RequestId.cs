@@ -16,6 +16,13 @@ internal readonly record struct RequestId(ulong Session, ulong Sequence) : IComp
     /// <summary>Whether this is the absent id.</summary>
     public bool IsNone => Session == 0 && Sequence == 0;
 
+    /// <summary>Whether it identifies a client's operation, which may be retried.</summary>
+    public bool IsOfClient => Session != 0;
+
+    /// <summary>Returns an id for a write that a node has derived from commands.</summary>
+    /// <param name="hash">Tells the write apart from its siblings.</param>
+    public static RequestId OfNode(ulong hash) => new(Session: 0, hash | 1);
+
     // Written out for the same reason as in NodeId.
     public bool Equals(RequestId other) => Session == other.Session && Sequence == other.Sequence;
 

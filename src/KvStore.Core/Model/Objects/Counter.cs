@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
 using System.Globalization;
 using KvStore.Core.Causality;
+using KvStore.Core.Identity;
 
 namespace KvStore.Core.Objects;
 
@@ -42,6 +43,7 @@ internal sealed class Counter
             if (Latest is null || total.Timestamp >= Latest.Timestamp) Latest = total;
             if (total.TouchedAt != HybridTimestamp.None) ConsiderExpiry(total);
         }
+        KeepExpiryOfWrite();
     }
 
     /// <summary>The latest head that is a string or a delete.</summary>
@@ -53,8 +55,8 @@ internal sealed class Counter
     public Int128 Added { get; }
 
     /// <summary>
-    /// The expiry that was set last. Each total repeats the one that its writer saw, so increments that outlive a concurrent
-    /// delete still expire.
+    /// The expiry that was set last, unless it would shorten the life of a concurrent write. Each total repeats the one that its
+    /// writer saw, so increments that outlive a concurrent delete still expire.
     /// </summary>
     public long ExpiresAt => _expirySource?.ExpiresAt ?? Head?.ExpiresAt ?? 0;
 
@@ -158,6 +160,10 @@ internal sealed class Counter
     /// <summary>Whether increments may have started from a head. A head loses its request ID when they do.</summary>
     public static bool IsBase(Sibling head) => head.Request.IsNone && NumberOf(head.Value.Span) is not null;
 
+    /// <summary>Returns the request ID for a string that no client's request identifies, so that it is not a base.</summary>
+    public static RequestId MarkOf(Dot dot, ReadOnlySpan<byte> value) =>
+        NumberOf(value) is null ? RequestId.None : RequestId.OfNode(Mix64.Fold(0, dot));
+
     public static byte[] TextOf(Int128 number)
     {
         Span<byte> text = stackalloc byte[MaxDigits];
@@ -187,13 +193,14 @@ internal sealed class Counter
         return Head.Request.IsNone ? !HadExpiredBefore(Head, latest) : TakesOver(Head, latest);
     }
 
-    /// <summary>A batch writes the bases of counters, but also the results of transactions, which can be concurrent.</summary>
+    /// <summary>Increments with another expiry have begun from another base, and must not expire with this one.</summary>
     private static bool HadExpiredBefore(Sibling head, Sibling total) =>
         head is { TouchedAt.Value: 0, IsTombstone: false } && head.ExpiresAt != total.ExpiresAt
         && head.IsDeadAt(total.Timestamp.Milliseconds);
 
     /// <summary>
-    /// No increment has begun from a direct write. It takes over those whose base is gone, if they could have followed it.
+    /// No increment has begun from a head with a request ID. It takes over those whose base is gone, if they could have
+    /// followed it.
     /// </summary>
     private bool TakesOver(Sibling head, Sibling latest)
     {
@@ -228,6 +235,18 @@ internal sealed class Counter
     {
         var index = IndexOf(tallies, tally);
         return index >= 0 && tallies![index].Last.Counter >= tally.Last.Counter;
+    }
+
+    /// <summary>
+    /// A write that takes over increments would otherwise expire by a change that was meant for the value that it has replaced.
+    /// Its expiry counts as set later, so that the next increment carries it on.
+    /// </summary>
+    private void KeepExpiryOfWrite()
+    {
+        if (Latest is null || _expirySource is not { } source) return;
+        if (Head is not { IsTombstone: false, Request.IsNone: false, TouchedAt.Value: 0 } written) return;
+        var isShortened = ExpiryTimes.Earlier(source.ExpiresAt, written.ExpiresAt) != written.ExpiresAt;
+        if (isShortened) _expirySource = written.WithExpiry(written.ExpiresAt, written.Timestamp.After(source.ExpirySetAt));
     }
 
     private void ConsiderExpiry(Sibling sibling)

@@ -100,7 +100,7 @@ internal static class ObjectWrites
         var expirySetAt = isCarried ? counter.ExpirySetAt
             : version.ExpiresAt == 0 ? HybridTimestamp.None : version.Timestamp;
         var after = held;
-        // The head of a plain SET loses its request ID, which marks it as a base. If possible it keeps its dot, which a
+        // The head of a SET loses its request ID, and so becomes a base. If possible it keeps its dot, which a
         // concurrent touch needs.
         var headStays = isCarried && held is { HeadCount: 1, Cells.IsEmpty: true }
             && counter.Head!.ExpiresAt == version.ExpiresAt;

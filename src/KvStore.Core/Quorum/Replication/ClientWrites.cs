@@ -197,7 +197,7 @@ internal sealed class ClientWrites(ReplicaOptions options, RequestTable requests
             if (!hasDot)
                 return null;
             var (bytes, expiresAt) = earlier.Values[i];
-            versions[i] = Sibling.OfValue(dot, bytes).With(request: default, NextStamp(time), expiresAt);
+            versions[i] = Sibling.OfValue(dot, bytes).With(Counter.MarkOf(dot, bytes.Span), NextStamp(time), expiresAt);
         }
 
         return versions;
@@ -265,9 +265,11 @@ internal sealed class ClientWrites(ReplicaOptions options, RequestTable requests
         // In an lww bucket, only a delete with a context is no overwrite. With a new timestamp, it would hide unseen writes.
         if (!write.IsOverwrite && write.Policy == ConflictPolicy.LastWriterWins)
             stamp = write.Context.Latest;
-        var version = new Sibling(dot, write.IsDelete ? default : write.Value, write.IsDelete)
+        var value = write.IsDelete ? default : write.Value;
+        var request = write.Request.IsNone ? Counter.MarkOf(dot, value.Span) : write.Request;
+        var version = new Sibling(dot, value, write.IsDelete)
         {
-            Request = write.Request, Timestamp = stamp, ExpiresAt = write.IsDelete ? 0 : write.ExpiresAt,
+            Request = request, Timestamp = stamp, ExpiresAt = write.IsDelete ? 0 : write.ExpiresAt,
         };
         var counter = write.History == ValueHistory.Replaced
             ? null

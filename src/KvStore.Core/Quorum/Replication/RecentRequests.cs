@@ -42,7 +42,7 @@ internal sealed class RecentRequests(RequestTable table)
     /// <summary>The same for a state and its successor.</summary>
     public void Remember(SiblingSet held, SiblingSet next, TimeSpan now)
     {
-        // The writes of commands have no request ids, and need not take the table's lock.
+        // The writes of commands have no ids of clients, and need not take the table's lock.
         if (HasRequest(next) || HasRequest(held)) table.Add(_owner, [held, next], now);
     }
 
@@ -50,7 +50,7 @@ internal sealed class RecentRequests(RequestTable table)
     {
         foreach (var sibling in state.Siblings)
         {
-            if (!sibling.Request.IsNone) return true;
+            if (sibling.Request.IsOfClient) return true;
         }
 
         return false;

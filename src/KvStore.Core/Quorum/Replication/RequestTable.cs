@@ -83,7 +83,7 @@ internal sealed class RequestTable(long maxBytes)
             {
                 foreach (var sibling in state.Siblings)
                 {
-                    if (!sibling.Request.IsNone) Insert(owner, sibling.Request, sibling.Dot, now);
+                    if (sibling.Request.IsOfClient) Insert(owner, sibling.Request, sibling.Dot, now);
                 }
             }
         }
