@@ -263,6 +263,56 @@ public sealed class CounterSiblingsSpec
         Assert.Equal(["1", "2"], Values());
     }
 
+    [Theory]
+    [InlineData(false, false)]
+    [InlineData(false, true)]
+    [InlineData(true, false)]
+    [InlineData(true, true)]
+    public void A_counter_wins_over_a_hash_that_was_created_before_its_last_increment(bool hasBase, bool hasExpired)
+    {
+        if (hasBase) A.Put("0");
+        B.Run(HSet("f", "v"), ExpireAt(_primaries.Wall + (hasExpired ? 1000 : 100_000)));
+        _primaries.Wall += 15_000;
+        A.Run(IncrBy(500));
+
+        Assert.Equal(["500"], Values());
+        B.Run(IncrBy(1));
+        Assert.Equal(["501"], Values());
+    }
+
+    [Fact]
+    public void A_hash_wins_over_a_counter_that_was_last_incremented_before_it()
+    {
+        A.Run(IncrBy(500));
+        B.Run(HSet("f", "v"));
+        _primaries.Heal();
+
+        Assert.Equal("f=v", A.Shown);
+    }
+
+    [Theory]
+    [InlineData("number", "103")]
+    [InlineData("delete", "3")]
+    [InlineData("counter", "17")]
+    public void A_merged_counter_beside_a_sibling_is_replaced_only_by_a_client_that_has_read_all_of_it(string other, string count)
+    {
+        A.Run(IncrBy(10));
+        if (other != "counter") B.Merge(A.State);
+        if (other == "counter") B.Run(IncrBy(4));
+        else B.Put(other == "number" ? "100" : null);
+        var stale = other == "delete" ? A.State : A.Run(IncrBy(3));
+        if (other == "delete") A.Run(IncrBy(3));
+        Assert.Equal([count], Values());
+        var read = A.State;
+        A.Put("z", SiblingSet.Empty);
+
+        A.Put(null, stale);
+        Assert.Equal([count, "z"], Values());
+
+        B.Put(null, read);
+        Assert.Equal(["z"], Values());
+    }
+
     [Fact]
     public void A_zero_that_a_transaction_has_set_stays_beside_a_counter()
     {

@@ -106,6 +106,26 @@ internal sealed class Counter
         : null;
 
     /// <summary>
+    /// Returns the <see cref="Value"/> as a head under a new dot. It names the versions that it stands for, so that a client that
+    /// has read them can replace it.
+    /// </summary>
+    public Sibling CopyAs(Dot dot)
+    {
+        var count = AsString()!;
+        var origins = _state.Siblings.ToArray().Where(version => !version.IsTombstone && !IsBeside(version));
+        ImmutableArray<Tally> tallies = [.. All(), .. origins.Select(static version => Tally.OfOrigin(version.Dot))];
+        return Sibling.OfValue(dot, count.Value).With(request: default, count.Timestamp, count.ExpiresAt)
+            .With(ObjectPart.HeadOf(ObjectType.Bytes, HybridTimestamp.None, tallies));
+    }
+
+    /// <summary>Whether a version is a <see cref="CopyAs">copy</see>, and a context covers all that it shows.</summary>
+    public bool IsCopySeenBy(Sibling version, VersionVector context)
+    {
+        var origins = (version.Part?.Tallies ?? []).Where(static tally => tally.IsOrigin).ToList();
+        return origins.Count > 0 && origins.TrueForAll(origin => context.Covers(origin.Last)) && UnreplacedTotals().Length == 0;
+    }
+
+    /// <summary>
     /// Whether a version is shown beside the <see cref="Value"/>. The base from which another leader began the same count is not.
     /// </summary>
     public bool IsBeside(Sibling version)
@@ -265,6 +285,7 @@ internal sealed class Counter
 
     private static void Raise(List<Tally> tallies, Tally tally)
     {
+        if (tally.IsOrigin) return;
         var index = IndexOf(tallies, tally);
         if (index < 0) tallies.Add(tally);
         else if (tally.Last.Counter > tallies[index].Last.Counter) tallies[index] = tally;

@@ -29,4 +29,9 @@ internal sealed record ObjectPart(ObjectType Type, HybridTimestamp DecidedAt, Im
 internal readonly record struct Tally(Dot Last, ulong Began, Int128 Sum)
 {
     public Dot Name => Last with { Counter = Began };
+
+    /// <summary>Whether it is no total, and only names a version that the copy of a counter was computed from.</summary>
+    public bool IsOrigin => Began == 0;
+
+    public static Tally OfOrigin(Dot version) => new(version, Began: 0, Sum: 0);
 }

@@ -45,7 +45,7 @@ internal static class ObjectView
             var counts = head.Type == ObjectType.Bytes
                 ? !head.IsTotal && (!head.IsTombstone || head.ExpiresAt != 0)
                 : state.Cells.CountOf(head.Type) > 0;
-            if (counts && (latest is null || head.DecidedAt >= latest.DecidedAt)) latest = head;
+            if (counts && (latest is null || TypeChosenAt(head, state) >= TypeChosenAt(latest, state))) latest = head;
         }
         foreach (var head in state.Siblings)
         {
@@ -57,6 +57,18 @@ internal static class ObjectView
             ObjectType.Hash => latest.WithFieldsEndingAt(state.Cells.FieldsEndAt),
             _ => latest,
         };
+    }
+
+    /// <summary>An increment confirms the type of its base, which has no timestamp in a new counter.</summary>
+    private static HybridTimestamp TypeChosenAt(Sibling head, SiblingSet state)
+    {
+        var time = head.DecidedAt;
+        if (!Counter.IsBase(head)) return time;
+        foreach (var total in state.Siblings)
+        {
+            if (total.IsTotal && total.Timestamp > time) time = total.Timestamp;
+        }
+        return time;
     }
 
     private static Sibling[] Including(Sibling added, Sibling[] others) =>

@@ -35,8 +35,9 @@ internal static class ObjectWrites
         if (held.IsPlain || !held.Discard(context).Any() || ObjectView.HeadOf(held) is not null)
             return Replace(held, context, version);
 
+        held = WithoutCopiesSeenBy(context, held);
         var counter = new Counter(held);
-        if (counter.AsString() is not { } count)
+        if (counter.Value is null)
         {
             var keepsCounter = counter.HasSiblingUnseenBy(context);
             return keepsCounter ? AddBesideCounter(held, context, version) : Replace(held, context, version);
@@ -53,8 +54,7 @@ internal static class ObjectWrites
         var written = Add(
             held, context, version.With(ObjectPart.HeadOf(ObjectType.Bytes, HybridTimestamp.None, counter.All())),
             stays: one => one.IsTotal || (counter.IsBeside(one) && !context.Covers(one.Dot)));
-        return Replace(
-            written, VersionVector.Empty, Sibling.OfValue(second, count.Value).With(default, count.Timestamp, count.ExpiresAt));
+        return Add(written, VersionVector.Empty, counter.CopyAs(second), stays: static _ => true);
     }
 
     /// <summary>Writes the commands' changes to an object's members, or a new object that replaces the current value.</summary>
@@ -133,6 +133,14 @@ internal static class ObjectWrites
         Add(
             held, held.Context, Sibling.Tombstone(dot).With(default, SiblingView.Latest(held)!.Timestamp, expiresAt: 0),
             stays: static _ => false);
+
+    /// <summary>The head beside a copy has replaced the same increments, so they stay spent.</summary>
+    private static SiblingSet WithoutCopiesSeenBy(VersionVector context, SiblingSet held)
+    {
+        var counter = new Counter(held);
+        var kept = Array.FindAll(held.Siblings.ToArray(), version => !counter.IsCopySeenBy(version, context));
+        return kept.Length == held.Count ? held : SiblingSet.Wrap(held.Context, kept).With(held.Cells);
+    }
 
     /// <summary>Adds a version that replaces no more increments, as if it were written at a replica that lacks them.</summary>
     private static SiblingSet AddBesideCounter(SiblingSet held, VersionVector context, Sibling version)
