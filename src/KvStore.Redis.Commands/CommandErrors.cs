@@ -8,6 +8,10 @@ namespace KvStore.Redis.Commands;
 /// </summary>
 internal static class CommandErrors
 {
+    public static readonly Reply.Error PartlyRestored = new(
+        "TRYAGAIN",
+        "the key is being restored or imported; nothing was changed, try again. After an interruption, finish it or DEL the key");
+
     public static readonly Reply.Error Syntax = Wrong("syntax error");
 
     public static readonly Reply.Error NotAnInteger = Wrong("value is not an integer or out of range");

@@ -4,6 +4,7 @@ using KvStore.Redis.Commands.Codecs;
 using KvStore.Transfer.Formats;
 using KvStore.Transfer.Keys;
 using KvStore.Transfer.Loading;
+using KvStore.Transfer.Sources;
 using static KvStore.Manual.LimitsPage;
 
 namespace KvStore.Cli;
@@ -40,10 +41,12 @@ public sealed class LimitsDocumentSpec
             + $"{Number(Constant(Tool, "RowReader", "StartCharacters"))} characters",
             FileRefused),
         ("cells in one CSV row", Number(CellLimitReader.MaxCells), FileRefused),
-        ("input from a pipe", $"the free space in `TMPDIR`, less {Bytes(Constant(Tool, "ImportInput", "SparedBytes"))}",
-            FileRefused),
+        ("input from a pipe, or a file of keys that is compressed with gzip",
+            $"the free space in `TMPDIR`, less {Bytes(Constant(Tool, "ImportInput", "SparedBytes"))}", FileRefused),
         ("one object in an RDB export, or one stream in any export", "the free space in `TMPDIR`; twice for a stream in RDB",
             "the export stops"),
+        ("one collection of a Redis server, in `kv import URL` and `kv diff`", Bytes(SourceValue.MaxCollectionBytes),
+            "the key is refused. Import it from an RDB file"),
         ("errors listed", Number(ReadDiagnostics.Most), "the rest of the file is not checked"),
         ("keys in flight", $"{WindowSize.OfKeys.Requests}, and about {Bytes(WindowSize.OfKeys.Weight)}",
             "later keys wait"),

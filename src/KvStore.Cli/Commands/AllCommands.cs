@@ -39,8 +39,8 @@ internal static class AllCommands
         [
             .. RingSubcommands.Create(), .. MembershipCommands.Create(), TransfersCommand.Create(), .. WhereCommands.Create(),
             .. DataCommands.Create(), KeysCommand.Create(), WatchCommand.Create(), JournalCommands.Create(),
-            BackupCommand.Create(), RestoreCommand.Create(), ExportCommand.Create(),
-            ImportCommand.Create(), UpgradeCommand.Create(), BucketCommands.Create(), .. HealingCommands.Create(),
+            BackupCommand.Create(), RestoreCommand.Create(), ExportCommand.Create(), ImportCommand.Create(),
+            DiffCommand.Create(), UpgradeCommand.Create(), BucketCommands.Create(), .. HealingCommands.Create(),
             CompactCommand.Create(), ConsoleCommand.Create(), .. InspectionCommands.Create(), RecoverCommand.Create(),
             AccountCommands.Create(), AuditCommand.Create(),
             PlayCommand.Create(), CertCommand.Create(), CompletionCommand.Create(), .. ScriptVerbs.Create(),

@@ -15,7 +15,7 @@ internal static class CommandOverview
         ("Add and remove nodes",
             ["membership", "sites", "join", "leave", "remove", "replace", "plan", "commit", "transfers", "cancel", "clear"]),
         ("Maintain and repair", ["upgrade", "repair", "compact", "recover"]),
-        ("Back up and move data", ["backup", "restore", "export", "import"]),
+        ("Back up and move data", ["backup", "restore", "export", "import", "diff"]),
         ("Control access", ["account", "cert", "audit"]),
         ("Inspect files", ["verify", "dump", "sst", "log", "manifest"]),
         ("Set up the shell", ["completion"]),

@@ -78,7 +78,9 @@ internal static class HelpExamples
         ["watch"] = ["watch fruit", "watch user: --prefix --json"],
         ["increment"] = ["increment visits", "increment stock --by -3"],
         ["export"] = ["export all.jsonl", "export users.csv --bucket default --match \"user:*\""],
-        ["import"] = ["import dump.rdb", "import prices.csv --into prices --key-column Article --value-column Price"],
+        ["import"] =
+            ["import redis://old:6379 --follow", "import prices.csv --into prices --key-column Article --value-column Price"],
+        ["diff"] = ["diff redis://old:6379", "diff redis://old:6379 --repair"],
         ["bucket"] = ["bucket list"],
         ["bucket list"] = ["bucket list"],
         ["bucket create"] = ["bucket create sessions --policy lww --ttl 3600", "bucket create locks --policy strong"],

@@ -1,4 +1,5 @@
 using KvStore.Cli.Output;
+using KvStore.Core.Identity;
 using KvStore.Http.Contracts.Buckets;
 
 namespace KvStore.Cli.Nodes;
@@ -25,6 +26,13 @@ internal sealed record BucketContents(long? Keys, long? Items, long? Events, lon
                 all.TryAdd(database.Name, database.Empty ? Empty : Uncounted);
             return all;
         }
+    }
+
+    public static async Task<HashSet<BucketName>> EmptyDatabases(VerbContext context)
+    {
+        using var endpoint = (await context.Cluster.AnyNode(context.Cancelled)).Endpoint;
+        var databases = (await endpoint.Get<BucketsResponse>("/v1/buckets", context.Cancelled)).Databases;
+        return [.. databases.Where(database => database.Empty).Select(database => BucketName.Create(database.Name))];
     }
 
     /// <summary>Never presents a missing count as an absence of data.</summary>

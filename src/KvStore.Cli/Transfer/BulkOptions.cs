@@ -10,14 +10,7 @@ namespace KvStore.Cli.Transfer;
 /// <summary>The options that kv export and kv import share.</summary>
 internal sealed class BulkOptions(string usualFormat)
 {
-    private readonly Option<string[]> _buckets = new("--bucket")
-    {
-        Description = "only the keys of this bucket; can be given several times",
-    };
-    private readonly Option<string[]> _patterns = new("--match")
-    {
-        Description = "only keys that match this pattern, as in SCAN; can be given several times",
-    };
+    private readonly SelectionOptions _selection = new();
     private readonly Option<string[]> _tables = new("--table")
     {
         Description = "the items of this DynamoDB table instead of keys; can be given several times",
@@ -33,12 +26,16 @@ internal sealed class BulkOptions(string usualFormat)
         DefaultValueFactory = _ => 60,
     };
 
-    public Symbol[] All => [_buckets, _patterns, _tables, _format, _resume, _restart, _rate, _timeout];
+    public Symbol[] All => [.. _selection.All, _tables, _format, _resume, _restart, _rate, _timeout];
 
     public static CliException Wrong(string rule) => new(ExitCode.Usage, $"{rule} Nothing was done.");
 
     public static BucketName BucketOf(string text) =>
         BucketName.TryCreate(text, out var name, out var wrong) ? name : throw Wrong(wrong);
+
+    public static string PatternOf(string text) => Encoding.UTF8.GetByteCount(text) is > 0 and <= GlobPattern.MaxBytes
+        ? text
+        : throw Wrong($"A pattern of --match or --map must have 1 to {GlobPattern.MaxBytes} bytes.");
 
     /// <summary>Validates a file name. Without this check, a mistyped option would be used as the file name.</summary>
     public static string FileOf(string text) => text is "" or ['-', _, ..]
@@ -47,16 +44,12 @@ internal sealed class BulkOptions(string usualFormat)
 
     public Chosen Read(ParseResult parsed)
     {
-        var patterns = parsed.GetValue(_patterns) ?? [];
         var resumes = parsed.GetValue(_resume);
         var restarts = parsed.GetValue(_restart);
-        if (patterns.Any(pattern => Encoding.UTF8.GetByteCount(pattern) is 0 or > GlobPattern.MaxBytes))
-            throw Wrong($"--match must have 1 to {GlobPattern.MaxBytes} bytes.");
         if (resumes && restarts) throw Wrong("--resume and --restart cannot be used together.");
         if (parsed.GetValue(_rate) < 1 || parsed.GetValue(_timeout) < 1) throw Wrong("--rate and --timeout must be at least 1.");
         return new Chosen(
-            new KeySelection(
-                [.. (parsed.GetValue(_buckets) ?? []).Select(BucketOf).Order().Select(name => name.Value)], patterns),
+            _selection.Read(parsed),
             parsed.GetValue(_format) is { } format ? Enum.Parse<RowFormat>(format, ignoreCase: true) : null,
             resumes ? ResumeMode.Resume : restarts ? ResumeMode.Restart : ResumeMode.Refuse,
             parsed.GetValue(_rate),

@@ -6,11 +6,11 @@ using KvStore.Cli.Output;
 using KvStore.Core.Accounts;
 using KvStore.Core.Buckets;
 using KvStore.Core.Identity;
-using KvStore.Http.Contracts.Buckets;
 using KvStore.Transfer;
 using KvStore.Transfer.Formats;
 using KvStore.Transfer.Keys;
 using KvStore.Transfer.Loading;
+using KvStore.Transfer.Sources;
 
 namespace KvStore.Cli.Transfer;
 
@@ -49,6 +49,7 @@ internal sealed class ExportCommand
     {
         var parsed = context.Parsed;
         var path = BulkOptions.FileOf(parsed.GetValue(_file)!);
+        if (RedisAddress.IsUrl(path)) throw BulkOptions.Wrong("kv export writes a file. For Redis, name one such as dump.rdb.");
         var bulk = _bulk.Read(parsed);
         var isPlain = parsed.GetValue(_plain);
         if (path == "-" && (context.WantsJson || bulk.Unfinished == ResumeMode.Resume))
@@ -113,7 +114,7 @@ internal sealed class ExportCommand
             var hasTables = coversTables && await TableExportVerb.WarnOfTables(context);
             // With --match, the user has asked only for keys.
             lacksOtherData = (hasJournals || hasTables || lacksLibraries) && bulk.Filter.Patterns.Count == 0;
-            var empty = buckets.Exists(ring.Buckets.Implicit.Contains) ? await EmptyDatabases(context) : [];
+            var empty = buckets.Exists(ring.Buckets.Implicit.Contains) ? await BucketContents.EmptyDatabases(context) : [];
             var export = new Export(cluster, buckets, output, progress)
             {
                 PassedOver = empty,
@@ -223,13 +224,6 @@ internal sealed class ExportCommand
             ? throw new CliException(
                 ExitCode.Failed, $"there is no bucket '{missing}' to export; nothing was done. kv bucket list shows all buckets.")
             : buckets;
-    }
-
-    private static async Task<HashSet<BucketName>> EmptyDatabases(VerbContext context)
-    {
-        using var endpoint = (await context.Cluster.AnyNode(context.Cancelled)).Endpoint;
-        var databases = (await endpoint.Get<BucketsResponse>("/v1/buckets", context.Cancelled)).Databases;
-        return [.. databases.Where(database => database.Empty).Select(database => BucketName.Create(database.Name))];
     }
 
     private static void Report(VerbContext context, string path, ExportPosition end, bool isComplete, double seconds)

@@ -9,9 +9,11 @@ using KvStore.Cli.Output;
 using KvStore.Core.Accounts;
 using KvStore.Core.Placement;
 using KvStore.Transfer;
+using KvStore.Transfer.Following;
 using KvStore.Transfer.Formats;
 using KvStore.Transfer.Keys;
 using KvStore.Transfer.Loading;
+using KvStore.Transfer.Sources;
 using KvStore.Transfer.Tables;
 
 namespace KvStore.Cli.Transfer;
@@ -23,12 +25,25 @@ internal sealed class ImportCommand
 
     private readonly Argument<string> _file = new("file")
     {
-        Description = "the input file, - for stdin, or the folder of a DynamoDB export",
+        Description = "the input file, - for stdin, the folder of a DynamoDB export, or the redis:// URL of a server",
     };
     private readonly ClusterOptions _cluster = new();
     private readonly BulkOptions _bulk = new("detected from the file's contents");
     private readonly ReadingOptions _reading = new();
     private readonly TableDefinitionOptions _definition = new();
+    private readonly RedisOptions _redis = new();
+    private readonly Option<bool> _follow = new("--follow")
+    {
+        Description = "copy a server while its clients write, and keep copying their changes until --finish",
+    };
+    private readonly Option<bool> _finish = new("--finish")
+    {
+        Description = "after the server's writers have stopped, wait for their last change and end --follow",
+    };
+    private readonly Option<string?> _work = new("--work")
+    {
+        Description = "the folder for a server's progress and a copy of its data (default: under ~/.local/state/kvstore)",
+    };
     private readonly Option<string?> _into = new("--into")
     {
         Description = "the bucket for all keys (default: the one that a row names, or default), or the table for all items",
@@ -60,21 +75,69 @@ internal sealed class ImportCommand
     private Symbol[] All =>
     [
         _file, _into, _intoBackup, _keep, _skip, _dry, _yes, .. _bulk.All, _latest, _unfinished, _skipSpace,
-        .. _reading.All, .. _definition.All,
+        .. _reading.All, .. _definition.All, .. OfServers,
     ];
+
+    private Option[] OfServers => [_follow, _finish, _work, .. _redis.All];
+
+    private IEnumerable<Option> OfFiles =>
+        new Symbol[] { _intoBackup, _keep, _dry, _latest, _unfinished, _skipSpace }
+            .Concat(_reading.All).Concat(_definition.All).OfType<Option>();
 
     public static Command Create()
     {
         var import = new ImportCommand();
         var command = HttpVerb.Declare(
-            Name, "Read keys and values from JSON, CSV or a Redis RDB file, or DynamoDB items. They replace existing ones.",
+            Name, "Read keys from JSON, CSV, an RDB file or a Redis server, or DynamoDB items. They replace existing ones.",
             import._cluster, import.All);
         command.SetAction(import.Run);
         return command;
     }
 
-    private async Task<int> Run(ParseResult parsed, CancellationToken cancelled)
+    private static void RefuseGiven(ParseResult parsed, IEnumerable<Option> options, string rule)
     {
+        if (options.FirstOrDefault(option => parsed.GetResult(option) is { Implicit: false }) is { } given)
+            throw BulkOptions.Wrong($"{given.Name} {rule}.");
+    }
+
+    private Task<int> Run(ParseResult parsed, CancellationToken cancelled) =>
+        RedisAddress.IsUrl(parsed.GetValue(_file)!) ? ImportServer(parsed, cancelled) : ImportFile(parsed, cancelled);
+
+    private Task<int> ImportServer(ParseResult parsed, CancellationToken cancelled)
+    {
+        RefuseGiven(parsed, OfFiles, "does not apply to a server");
+        var bulk = _bulk.Read(parsed);
+        if (bulk.Tables.Count > 0 || bulk.Format is not null || bulk.Rate is not null)
+            throw BulkOptions.Wrong("--table, --format and --rate do not apply to a server.");
+        var restarts = bulk.Unfinished == ResumeMode.Restart;
+        var mode = (parsed.GetValue(_follow), parsed.GetValue(_finish)) switch
+        {
+            (var follows, false) => follows ? ServerImportMode.Follow : ServerImportMode.Once,
+            (false, true) when !restarts => ServerImportMode.Finish,
+            _ => throw BulkOptions.Wrong("--finish cannot be used with --follow or --restart."),
+        };
+        var server = _redis.AddressOf(parsed, parsed.GetValue(_file)!);
+        var rules = new FollowRules(_redis.MappingOf(parsed, server, bulk.Filter, parsed.GetValue(_into)), HttpVerb.Remark)
+        {
+            SkipsRefused = parsed.GetValue(_skip),
+            AcceptsLoss = _redis.AcceptsLoss(parsed),
+        };
+
+        // The user's folder may have other files, and may be readable by other users.
+        var folder = parsed.GetValue(_work) is { } work
+            ? Path.Combine(Path.GetFullPath(work), "kvstore-import")
+            : WorkFolder.PathOfImport(new { server = $"{server}", server.Database });
+        var verb = new ServerImportVerb(_cluster.Open(parsed, cancelled), server, rules, folder)
+        {
+            Mode = mode, Restarts = restarts, Timeout = bulk.Timeout, Asks = Asks(parsed),
+        };
+        return verb.Run();
+    }
+
+    private async Task<int> ImportFile(ParseResult parsed, CancellationToken cancelled)
+    {
+        RefuseGiven(parsed, OfServers, "needs the redis:// URL of a server in place of the file");
+
         // A bulk import needs no cluster, and the one that it is for has usually been stopped.
         var context = parsed.GetValue(_intoBackup) is null ? _cluster.Open(parsed, cancelled) : null;
         var path = BulkOptions.FileOf(parsed.GetValue(_file)!);
@@ -91,12 +154,13 @@ internal sealed class ImportCommand
                 : await Task.Run(() => ImportInput.Open(path, cancelled), cancelled).WaitAsync(cancelled);
             var namesTables = bulk.Tables.Count > 0 || definition is not null || types is not null;
             var hasKeys = file is not null && !namesTables && (reading.DescribesColumns || !TableInput.IsTableFile(file));
+            await using var unpacked = hasKeys ? ImportInput.Unpack(file!, cancelled) : null;
             if (context is null)
             {
                 if (!hasKeys) throw BulkOptions.Wrong("--into-backup takes keys. Import DynamoDB tables into a running cluster.");
-                return await BulkImportOf(parsed, bulk, reading, cancelled).Run(file!, name);
+                return await BulkImportOf(parsed, bulk, reading, cancelled).Run(unpacked ?? file!, name);
             }
-            if (hasKeys) return await ImportKeys(context, file!, name, bulk, OptionsOf(parsed, bulk, reading));
+            if (hasKeys) return await ImportKeys(context, unpacked ?? file!, name, bulk, OptionsOf(parsed, bulk, reading));
             bulk.CheckForTables(isImport: true);
             if (reading.OwnNames.Count > 0 || parsed.GetValue(_latest))
                 throw BulkOptions.Wrong("--latest-sibling and options such as --key-column do not apply to DynamoDB tables.");
@@ -172,7 +236,7 @@ internal sealed class ImportCommand
             if (!parsed.GetValue(_skipSpace)) await new CapacityCheck(context).Run(plan.Loads());
             if (!parsed.GetValue(_dry))
             {
-                if (Asks(parsed)) await ConfirmOverwrite(context, plan);
+                if (Asks(parsed)) await ImportOutput.ConfirmOverwrite(context, plan.Buckets, plan.Keys);
                 using var folder = FolderOf(file, options, ring, plan);
                 var start = folder.Load<ImportPosition>(bulk.Unfinished, $"an earlier import of {name}")
                     ?? ImportPosition.Beginning(plan.Now);
@@ -203,15 +267,6 @@ internal sealed class ImportCommand
     }
 
     private bool Asks(ParseResult parsed) => Confirmation.IsNeeded(parsed, _yes) && !parsed.GetValue(_keep);
-
-    private static async Task ConfirmOverwrite(VerbContext context, ImportPlan plan)
-    {
-        var buckets = await BucketContents.OfAll(context);
-        var atRisk = Math.Min(plan.Keys, plan.Buckets.Sum(bucket => buckets.GetValueOrDefault(bucket.Value)?.Keys ?? plan.Keys));
-        if (atRisk == 0) return;
-        HttpVerb.Remark($"This overwrites up to {ProgressLine.Count(atRisk, "existing key")}. --keep-existing keeps them.");
-        await Confirmation.Require(context.Cancelled);
-    }
 
     private static void CheckNotEmptied(ImportPlan plan, Ring before, Ring after)
     {

@@ -53,14 +53,20 @@ internal sealed record PatchKey(ReadOnlyMemory<byte> Key, ReadOnlyMemory<byte> E
     /// <exception cref="MissingPageException">The new members are on pages that have not been fetched.</exception>
     public static Invocation Of(ReadOnlyMemory<byte> key, KeyValue before, KeyValue after)
     {
-        var fields = new FieldBuffer();
         var kind = KindOf(before, after);
-        fields.Count((int)kind);
-        fields.Count(after.ExpiresAt);
-        fields.Count((int)after.Type);
+        var fields = Begin(kind, after.Type, after.ExpiresAt);
         if (kind == Kind.Value) WriteValue(fields, after);
-        else if (kind == Kind.Edit) WriteEdits(fields, after.Members!);
+        else if (kind == Kind.Edit) WriteEdits(fields, EditsOf(after.Members!));
         else if (kind is Kind.Replace or Kind.Rebuild) fields.Bytes(MembersCodec.Encode(after.Members!));
+        return new Invocation(Name, [key, fields.Written]);
+    }
+
+    /// <summary>Returns a patch that gives a collection this value's expiry, and writes or removes these members.</summary>
+    public static Invocation OfEdits(
+        ReadOnlyMemory<byte> key, KeyValue value, IEnumerable<(ReadOnlyMemory<byte> Name, Member? Member)> edits)
+    {
+        var fields = Begin(Kind.Edit, value.Type, value.ExpiresAt);
+        WriteEdits(fields, edits);
         return new Invocation(Name, [key, fields.Written]);
     }
 
@@ -114,13 +120,16 @@ internal sealed record PatchKey(ReadOnlyMemory<byte> Key, ReadOnlyMemory<byte> E
         return Reply.Ok;
     }
 
-    private static Invocation Persist(ReadOnlyMemory<byte> key, ObjectType type, long expiresAt)
+    private static Invocation Persist(ReadOnlyMemory<byte> key, ObjectType type, long expiresAt) =>
+        new(Name, [key, Begin(type == ObjectType.Bytes ? Kind.Expire : Kind.Edit, type, expiresAt).Written]);
+
+    private static FieldBuffer Begin(Kind kind, ObjectType type, long expiresAt)
     {
         var fields = new FieldBuffer();
-        fields.Count((int)(type == ObjectType.Bytes ? Kind.Expire : Kind.Edit));
+        fields.Count((int)kind);
         fields.Count(expiresAt);
         fields.Count((int)type);
-        return new Invocation(Name, [key, fields.Written]);
+        return fields;
     }
 
     private static Kind KindOf(KeyValue before, KeyValue after) =>
@@ -153,11 +162,13 @@ internal sealed record PatchKey(ReadOnlyMemory<byte> Key, ReadOnlyMemory<byte> E
         return [put with { IsPermanent = fields.Flag(), Earlier = EarlierSiblings.Read(ref fields) }];
     }
 
-    private static void WriteEdits(FieldBuffer fields, Members members)
+    private static IEnumerable<(ReadOnlyMemory<byte> Name, Member? Member)> EditsOf(Members members) =>
+        members.Touched.Distinct(BytesComparer.Instance).Reverse().Select(name => (name, members.Find(name.Span)));
+
+    private static void WriteEdits(FieldBuffer fields, IEnumerable<(ReadOnlyMemory<byte> Name, Member? Member)> edits)
     {
-        foreach (var name in members.Touched.Distinct(BytesComparer.Instance).Reverse())
+        foreach (var (name, found) in edits)
         {
-            var found = members.Find(name.Span);
             fields.Bytes(name.Span);
             fields.Flag(found is not null);
             if (found is not { } member) continue;

@@ -31,16 +31,12 @@ internal static class Payload
     /// <exception cref="RefusedException">The payload is damaged, too large, or of an unsupported type.</exception>
     public static KeyValue Read(ReadOnlyMemory<byte> payload, CommandContext at)
     {
-        var bytes = payload.Span;
         var work = at.Work ?? new WorkBudget();
-        if (bytes.Length < Trailer
-            || BinaryPrimitives.ReadUInt64LittleEndian(bytes[^sizeof(ulong)..]) != CrcOf(bytes[..^sizeof(ulong)], work))
-            throw new RefusedException(RestoreErrors.Checksum);
+        work.Spend(payload.Length / 4);
+        if (!IsIntact(payload.Span)) throw new RefusedException(RestoreErrors.Checksum);
         try
         {
-            return Decode(
-                new PayloadReader(payload[..^Trailer], work), BinaryPrimitives.ReadUInt16LittleEndian(bytes[^Trailer..]), at,
-                work);
+            return Decode(new PayloadReader(payload[..^Trailer], work), payload.Span, at, work);
         }
         catch (RdbFormatException)
         {
@@ -54,10 +50,20 @@ internal static class Payload
         }
     }
 
-    private static KeyValue Decode(PayloadReader reader, int version, CommandContext at, WorkBudget work)
+    /// <summary>Begins to read a payload without the limits of a command.</summary>
+    /// <exception cref="RdbFormatException">The payload is damaged.</exception>
+    public static RdbValue Open(ReadOnlyMemory<byte> payload) =>
+        IsIntact(payload.Span) ? Open(new PayloadReader(payload[..^Trailer]), payload.Span) : throw PayloadReader.Damaged();
+
+    private static RdbValue Open(PayloadReader reader, ReadOnlySpan<byte> payload)
     {
-        var type = RdbValue.ReadType(reader, reader.Byte(), version);
-        var value = new RdbValue(reader, type);
+        var version = BinaryPrimitives.ReadUInt16LittleEndian(payload[^Trailer..]);
+        return new RdbValue(reader, RdbValue.ReadType(reader, reader.Byte(), version));
+    }
+
+    private static KeyValue Decode(PayloadReader reader, ReadOnlySpan<byte> payload, CommandContext at, WorkBudget work)
+    {
+        var value = Open(reader, payload);
         var members = value.Type == ObjectType.Bytes
             ? []
             : MemberBuffer.Sorted(
@@ -65,6 +71,7 @@ internal static class Payload
                     ? MemberBuffer.OfList(value.Members.Select(element => element.Value), at.Random)
                     : value.Members,
                 MemberBuffer.ByName, work);
+        if (reader.IsValueInvalid && reader.OmittedBytes == 0) throw PayloadReader.Damaged();
         if (value.Refusal is { } refusal) throw new RefusedException($"{refusal} Nothing was changed.");
         if (!reader.IsAtEnd) throw PayloadReader.Damaged();
         if (value.Type == ObjectType.Bytes) return KeyValue.Value(value.Bytes);
@@ -83,9 +90,6 @@ internal static class Payload
         return RdbEncoding.Of(stream with { Entries = [.. StreamSpool.Distinct(stream.Entries)] }, RdbType.Stream3);
     }
 
-    private static ulong CrcOf(ReadOnlySpan<byte> bytes, WorkBudget work)
-    {
-        work.Spend(bytes.Length / 4);
-        return Crc64.Append(0, bytes);
-    }
+    private static bool IsIntact(ReadOnlySpan<byte> payload) => payload.Length >= Trailer
+        && BinaryPrimitives.ReadUInt64LittleEndian(payload[^sizeof(ulong)..]) == Crc64.Append(0, payload[..^sizeof(ulong)]);
 }

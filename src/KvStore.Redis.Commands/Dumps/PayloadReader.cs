@@ -51,7 +51,32 @@ internal sealed class PayloadReader(ReadOnlyMemory<byte> bytes, WorkBudget? work
     /// </summary>
     public long OmittedBytes { get; set; }
 
+    /// <summary>Whether the current value is malformed, although its end can be found. The caller resets it.</summary>
+    public bool IsValueInvalid { get; set; }
+
     public static RdbFormatException Damaged() => new("The data is damaged. Copy the file again, or save a new one.");
+
+    /// <summary>Enumerates the items of a string that has been read in full, so that its damage ends only the value.</summary>
+    public IEnumerable<T> Unpack<T>(Func<IEnumerable<T>> unpack)
+    {
+        IEnumerator<T>? items = null;
+        while (MoveNext()) yield return items!.Current;
+        items?.Dispose();
+
+        bool MoveNext()
+        {
+            try
+            {
+                items ??= unpack().GetEnumerator();
+                return items.MoveNext();
+            }
+            catch (RdbFormatException)
+            {
+                IsValueInvalid = true;
+                return false;
+            }
+        }
+    }
 
     public ReadOnlyMemory<byte> Take(long count)
     {

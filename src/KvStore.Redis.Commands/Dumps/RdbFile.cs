@@ -17,6 +17,9 @@ internal sealed class RdbFile(Action<Memory<byte>> read, long length)
     public const string AppendOnlyBaseNote =
         "This is the base of an append-only file. It lacks the changes since the last rewrite.";
 
+    public const string KeyDbExpiriesNote =
+        "The expiries that KeyDB's EXPIREMEMBER has given to members are not imported. Set those of fields with HEXPIRE.";
+
     public const int HeaderBytes = 9;
 
     private const int FirstVersionWithChecksum = 5;
@@ -79,6 +82,7 @@ internal sealed class RdbFile(Action<Memory<byte>> read, long length)
             else
             {
                 var offset = Position - 1;
+                if (code == Opcode.KeyMetadataOrSlotImport) note("The metadata that modules attach to keys is not imported.");
                 var type = RdbValue.ReadType(_reader, (byte)code, version);
                 var key = _reader.Text();
                 var value = new RdbValue(_reader, type);
@@ -117,13 +121,14 @@ internal sealed class RdbFile(Action<Memory<byte>> read, long length)
                 var name = _reader.Text();
                 var value = _reader.Text();
                 if (name.Span.SequenceEqual("aof-base"u8) && value.Span.SequenceEqual("1"u8)) note(AppendOnlyBaseNote);
+                if (name.Span.SequenceEqual("keydb-subexpire-when"u8)) note(KeyDbExpiriesNote);
                 break;
             case Opcode.Functions:
                 _reader.Text();
                 note(LibrariesNote);
                 break;
             case Opcode.ModuleData:
-                _reader.Unsigned();
+                note($"The data of the module '{UnsupportedValues.ModuleName(_reader.Unsigned())}' is not imported.");
                 UnsupportedValues.SkipModuleData(_reader);
                 break;
             case Opcode.KeyMetadataOrSlotImport:

@@ -19,8 +19,7 @@ internal sealed class RdbStreamReader(PayloadReader reader, RdbType type)
         foreach (var item in Items())
         {
             // A string that is too large is read as empty. The value is then refused, and the rest is only skipped.
-            if (reader.OmittedBytes > 0) continue;
-            if (check.Add(item) is not null) throw PayloadReader.Damaged();
+            if (reader.OmittedBytes > 0 || reader.IsValueInvalid || !Require(check.Add(item) is null)) continue;
             foreach (var cell in item.ToCells()) yield return cell;
         }
     }
@@ -31,9 +30,8 @@ internal sealed class RdbStreamReader(PayloadReader reader, RdbType type)
         {
             var master = reader.Text();
             var packed = reader.Text();
-            if (reader.OmittedBytes > 0) continue;
-            if (master.Length != StreamId.Size) throw PayloadReader.Damaged();
-            foreach (var entry in StreamNode.Read(StreamId.Read(master.Span), packed))
+            if (reader.OmittedBytes > 0 || !Require(master.Length == StreamId.Size)) continue;
+            foreach (var entry in reader.Unpack(() => StreamNode.Read(StreamId.Read(master.Span), packed)))
             {
                 if (_length++ == 0) _first = entry.Id;
                 yield return new StreamItem.Entry(entry);
@@ -53,7 +51,7 @@ internal sealed class RdbStreamReader(PayloadReader reader, RdbType type)
     {
         var length = reader.Length();
         var last = Id();
-        if (length != _length && reader.OmittedBytes == 0) throw PayloadReader.Damaged();
+        Require(length == _length);
         if (type < RdbType.Stream2) return new StreamItem.Counters(last, StreamId.Zero, length);
         Id(); // that of the first entry
         return new StreamItem.Counters(last, Id(), AtLeast(0));
@@ -70,7 +68,7 @@ internal sealed class RdbStreamReader(PayloadReader reader, RdbType type)
         for (var left = reader.Length(); left > 0; left--)
         {
             var entry = new PendingEntry(RawId(), Consumer: default, Time(), AtLeast(0));
-            if (!unowned.TryAdd(entry.Id, entry)) throw PayloadReader.Damaged();
+            Require(unowned.TryAdd(entry.Id, entry));
         }
         for (var consumers = reader.Length(); consumers > 0; consumers--)
         {
@@ -86,11 +84,13 @@ internal sealed class RdbStreamReader(PayloadReader reader, RdbType type)
         if (released > 0 && !hasUnnamed)
             yield return new StreamItem.GroupConsumer(group, new Consumer(default, 0, Consumer.Never));
         for (; released > 0; released--) yield return Owned(consumer: default);
-        if (unowned.Count > 0) throw PayloadReader.Damaged();
+        Require(unowned.Count == 0);
 
-        StreamItem.Pending Owned(ReadOnlyMemory<byte> consumer) => unowned.Remove(RawId(), out var entry)
-            ? new StreamItem.Pending(group, entry with { Consumer = consumer })
-            : throw PayloadReader.Damaged();
+        StreamItem.Pending Owned(ReadOnlyMemory<byte> consumer)
+        {
+            Require(unowned.Remove(RawId(), out var entry));
+            return new StreamItem.Pending(group, entry with { Consumer = consumer });
+        }
     }
 
     /// <summary>Redis 6 does not count the entries that a group has read. Later servers infer the count in these cases.</summary>
@@ -113,8 +113,18 @@ internal sealed class RdbStreamReader(PayloadReader reader, RdbType type)
         if (state != IdempotenceState.Default) yield return new StreamItem.Idempotence(state);
     }
 
-    private long AtLeast(long least) =>
-        unchecked((long)reader.Unsigned()) is var number && number >= least ? number : throw PayloadReader.Damaged();
+    private long AtLeast(long least)
+    {
+        var number = unchecked((long)reader.Unsigned());
+        return Require(number >= least) ? number : least;
+    }
+
+    /// <summary>The rest of an invalid stream is still read, so that the keys after it can be imported.</summary>
+    private bool Require(bool condition)
+    {
+        reader.IsValueInvalid |= !condition;
+        return condition;
+    }
 
     private long Time() => reader.Number(sizeof(long));
 

@@ -26,6 +26,7 @@ internal sealed class RdbValue
     {
         _reader = reader;
         reader.OmittedBytes = 0;
+        reader.IsValueInvalid = false;
         if (type == RdbType.String) Bytes = reader.Text();
         (Type, var members) = Decode(type);
         _members = members.GetEnumerator();
@@ -42,7 +43,10 @@ internal sealed class RdbValue
     {
         get
         {
-            while (_members.MoveNext()) yield return _members.Current;
+            while (_members.MoveNext())
+            {
+                if (!_reader.IsValueInvalid) yield return _members.Current;
+            }
         }
     }
 
@@ -50,11 +54,13 @@ internal sealed class RdbValue
     /// The reason that the value cannot be stored, or null. Valid after all <see cref="Members"/> have been read, until the next
     /// value is read.
     /// </summary>
-    public string? Refusal =>
-        _refusal ?? (_reader.OmittedBytes == 0
-            ? null
-            : $"The value has a string of {_reader.OmittedBytes} bytes, "
-                + $"and at most {PayloadReader.MaxStringBytes} are read. Split it.");
+    public string? Refusal => _refusal ?? _reader switch
+    {
+        { OmittedBytes: > 0 and var bytes } =>
+            $"The value has a string of {bytes} bytes, and at most {PayloadReader.MaxStringBytes} are read. Split it.",
+        { IsValueInvalid: true } => $"The {Type.Name()} is damaged or inconsistent. Copy its content with ordinary commands.",
+        _ => null,
+    };
 
     /// <summary>False for an unknown type, whose end cannot be found.</summary>
     internal bool IsSkippable { get; private set; } = true;
@@ -79,14 +85,20 @@ internal sealed class RdbValue
     private static IEnumerable<Member> Names(IEnumerable<ReadOnlyMemory<byte>> texts) =>
         texts.Select(text => new Member(text, default));
 
-    private static IEnumerable<Member> Pairs(IEnumerable<ReadOnlyMemory<byte>> texts) =>
-        texts.Chunk(2).Select(pair => pair is [var name, var value] ? new Member(name, value) : throw PayloadReader.Damaged());
+    private IEnumerable<Member> Pairs(IEnumerable<ReadOnlyMemory<byte>> texts) =>
+        texts.Chunk(2).Select(pair => pair is [var name, var value] ? new Member(name, value) : Invalid());
 
-    private static IEnumerable<Member> Scored(IEnumerable<ReadOnlyMemory<byte>> texts) =>
+    private IEnumerable<Member> Scored(IEnumerable<ReadOnlyMemory<byte>> texts) =>
         Pairs(texts).Select(pair => Scored(pair.Name, DoubleText.Read(pair.Value.Span)));
 
-    private static Member Scored(ReadOnlyMemory<byte> name, double? score) =>
-        score is { } number && !double.IsNaN(number) ? new Member(name, Score.Write(number)) : throw PayloadReader.Damaged();
+    private Member Scored(ReadOnlyMemory<byte> name, double? score) =>
+        score is { } number && !double.IsNaN(number) ? new Member(name, Score.Write(number)) : Invalid();
+
+    private Member Invalid()
+    {
+        _reader.IsValueInvalid = true;
+        return default;
+    }
 
     private (ObjectType Type, IEnumerable<Member> Members) Decode(RdbType type) => type switch
     {
@@ -137,7 +149,7 @@ internal sealed class RdbValue
     }
 
     private IEnumerable<ReadOnlyMemory<byte>> Packed(Func<ReadOnlyMemory<byte>, IEnumerable<ReadOnlyMemory<byte>>> unpack) =>
-        _reader.Text() is var packed && _reader.OmittedBytes == 0 ? unpack(packed) : [];
+        _reader.Text() is var packed && _reader.OmittedBytes == 0 ? _reader.Unpack(() => unpack(packed)) : [];
 
     private IEnumerable<ReadOnlyMemory<byte>> ListNode() =>
         _reader.Length() switch { 1 => [_reader.Text()],
@@ -162,7 +174,7 @@ internal sealed class RdbValue
             : Packed(PackedEncodings.ListPack).Chunk(3).Select(field =>
                 field is [var name, var value, var expiry] && ArgumentParser.TryInteger(expiry, out var at)
                     ? Expiring(new Member(name, value), at == 0 ? null : at)
-                    : throw PayloadReader.Damaged());
+                    : Invalid());
     }
 
     /// <summary>Redis stores the distance from the earliest expiry plus one, and 0 for none.</summary>

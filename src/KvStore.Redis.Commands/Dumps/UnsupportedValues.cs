@@ -37,7 +37,7 @@ internal static class UnsupportedValues
     }
 
     /// <summary>Nine characters of six bits, above ten bits of version.</summary>
-    private static string ModuleName(ulong id) =>
+    public static string ModuleName(ulong id) =>
         string.Concat(Enumerable.Range(0, 9).Select(i => ModuleNameCharacters[(int)(id >> (58 - 6 * i) & 63)]));
 
     private static void Repeat(PayloadReader reader, Action skipOne)

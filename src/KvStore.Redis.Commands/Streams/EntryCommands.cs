@@ -9,11 +9,15 @@ internal static class EntryCommands
     private const string Exhausted = "The stream has exhausted the last possible ID, unable to add more items";
 
     /// <summary><c>key [NOMKSTREAM] [IDMP options] [trimming options] *|milliseconds-*|id field value...</c></summary>
-    public static OnObject Add(Arguments arguments)
+    public static OnObject Add(Arguments arguments) => Add(arguments, isReplicated: false);
+
+    /// <param name="arguments">The arguments of XADD.</param>
+    /// <param name="isReplicated">Whether a primary of Redis has already generated the ID, and found no earlier addition.</param>
+    public static OnObject Add(Arguments arguments, bool isReplicated)
     {
         var (trim, creates, name, index) = OptionsOfAdd(arguments);
         var (given, hasSequence) = index < arguments.Count ? NewId(arguments, index) : default;
-        if (name is not null && given is not null)
+        if (name is not null && given is not null && !isReplicated)
             throw Refused("syntax error, IDMP/IDMPAUTO can be used only with auto-generated IDs");
         trim.Validate(needsStrategy: false);
         ReadOnlyMemory<byte>[] fields = [.. arguments.From(index + 1)];
@@ -24,6 +28,7 @@ internal static class EntryCommands
         {
             var stream = new StreamDraft(cells);
             if (!stream.Exists && !creates) return Reply.None;
+            if (name is not null && isReplicated) new IdempotentAdds(stream).Forget(name);
             if (name is not null && new IdempotentAdds(stream).Repeat(name) is { } earlier) return StreamReplies.Of(earlier);
             if (stream.Header.LastId == StreamId.Highest) throw new RefusedException(Exhausted);
             var id = hasSequence ? given!.Value : Generate(stream.Header, given?.Milliseconds, cells.At);

@@ -73,6 +73,11 @@ internal sealed class IdempotentAdds
         return id;
     }
 
+    public void Forget(AddName name)
+    {
+        while (Find(name) is { } id) Forget(name, id);
+    }
+
     public void Remember(AddName name, StreamId id)
     {
         const int Hash = AddName.HashSize;

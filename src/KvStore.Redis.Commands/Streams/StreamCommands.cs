@@ -11,6 +11,10 @@ internal static class StreamCommands
 
     private static readonly KeyPositions Second = new(2, 2, 1);
 
+    /// <summary>XADD as Redis sends it to a replica. It is not in the table, so clients cannot send it.</summary>
+    public static readonly CommandTableEntry ReplicatedAdd =
+        Streams.OnObject("XADD", -5, Stores | NeedsMajority, "", arguments => EntryCommands.Add(arguments, isReplicated: true));
+
     public static readonly CommandTableEntry[] All =
     [
         Streams.OnObject("XADD", -5, Stores | Fast | NeedsMajority,

@@ -33,7 +33,10 @@ internal sealed class CellLimitReader(TextReader text, char separator, bool trim
         if (_cells > MaxCells)
         {
             HasRefused = true;
-            throw new BadRowException($"The row has more than {MaxCells:N0} cells. Check the separator and the line endings.");
+            throw new BadRowException($"The row has more than {MaxCells:N0} cells. Check the separator and the line endings.")
+            {
+                ConcernsFile = true,
+            };
         }
         var length = text.Read(buffer, index, count);
         for (var i = 0; i < length; i++)

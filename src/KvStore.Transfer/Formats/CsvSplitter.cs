@@ -61,7 +61,10 @@ internal sealed class CsvSplitter : IDisposable
     {
         if (HasOpenQuote)
             throw new BadRowException(
-                "A cell begins with a quote, and does not end with one. Write a quote within such a cell twice.");
+                "A cell begins with a quote, and does not end with one. Write a quote within such a cell twice.")
+            {
+                ConcernsFile = true,
+            };
     }
 
     public void Dispose()

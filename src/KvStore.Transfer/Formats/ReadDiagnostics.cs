@@ -27,6 +27,8 @@ internal sealed class ReadDiagnostics(Action<string>? skip = null)
     /// <summary>The number of keys that cannot be stored.</summary>
     public long Refused { get; private set; }
 
+    public bool SkipsRefused => skip is not null;
+
     public bool HasRefusals => Refused > 0;
 
     public static string NameOf(BucketName bucket, ReadOnlySpan<byte> key) => $"key {KeyNames.Quote(key)} in {bucket}";
@@ -59,6 +61,9 @@ internal sealed class BadRowException(string message) : Exception(message)
 {
     /// <summary>Whether the row is well-formed, and only its key cannot be stored.</summary>
     public bool IsRefusal { get; init; }
+
+    /// <summary>Whether other rows may be misread too, as with a wrong encoding, so that it cannot be skipped.</summary>
+    public bool ConcernsFile { get; init; }
 
     /// <summary>For an error that prevents reading any row, its line.</summary>
     public int Line { get; init; } = 1;

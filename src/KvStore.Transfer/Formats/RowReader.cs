@@ -33,7 +33,10 @@ internal abstract class RowReader : IDisposable
     private static IEnumerable<FileRow> ReadText(Stream file, InputOptions options, long now, ReadDiagnostics diagnostics)
     {
         using var reader = Open(file, options, diagnostics);
-        while (reader?.NextRow(now, diagnostics) is { } row) yield return row;
+        if (reader is null) yield break;
+        var rows = reader.Rows(now, diagnostics);
+        var readable = diagnostics.SkipsRefused ? SkippedRows.RefuseNeighbors(rows) : rows.OfType<FileRow>();
+        foreach (var row in readable) yield return row;
     }
 
     private static RowReader? Open(Stream file, InputOptions options, ReadDiagnostics diagnostics)
@@ -44,6 +47,7 @@ internal abstract class RowReader : IDisposable
             using var text = new BoundedText(file, encoding);
             var part = new char[Math.Min(StartCharacters, file.Length)];
             var start = new string(part, 0, text.Read(part, 0, part.Length));
+            if (options.Header is null && ForeignStart.ProblemOf(start) is { } foreign) throw new BadRowException(foreign);
             var isJson = options.Header is null && start.AsSpan().TrimStart() is [] or ['{' or '[', ..];
             if ((options.Format ?? (isJson ? RowFormat.Jsonl : RowFormat.Csv)) == RowFormat.Csv)
                 return new CsvRowReader(CsvLayout.Of(start, options, diagnostics), new BoundedText(file, encoding));
@@ -67,20 +71,28 @@ internal abstract class RowReader : IDisposable
         }
     }
 
-    private FileRow? NextRow(long now, ReadDiagnostics diagnostics)
+    /// <summary>Enumerates the rows, with null for each that may be skipped and whose key is unknown.</summary>
+    private IEnumerable<FileRow?> Rows(long now, ReadDiagnostics diagnostics)
     {
         while (!diagnostics.IsFull && !IsOverrun)
         {
+            FileRow? row = null;
             try
             {
-                return Next(now);
+                row = Next(now);
+                if (row is null) yield break;
+            }
+            catch (BadRowException problem) when (problem.IsRefusal)
+            {
+                diagnostics.Refuse(Line, problem.Message);
+                continue;
             }
             catch (BadRowException problem)
             {
-                if (problem.IsRefusal) diagnostics.Refuse(Line, problem.Message);
-                else diagnostics.Mistake(Line, problem.Message);
+                if (problem.ConcernsFile || IsOverrun) diagnostics.Mistake(Line, problem.Message);
+                else diagnostics.Refuse(Line, problem.Message);
             }
+            yield return row;
         }
-        return null;
     }
 }

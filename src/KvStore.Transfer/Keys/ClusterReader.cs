@@ -33,6 +33,9 @@ internal sealed class ClusterReader(KvClient client, RetryPolicy retries, Cancel
 
     public static TimeSpan RequestTimeout => KvClientOptions.Default.RequestTimeout;
 
+    /// <summary>Whether a read throws a <see cref="PartialKeyException"/>, and does not wait for the rest of the key.</summary>
+    public bool ReportsPartialKeys { get; init; }
+
     /// <summary>
     /// Lists every key that any primary has, in token order. Only a read determines whether a key still exists.
     /// </summary>
@@ -135,7 +138,7 @@ internal sealed class ClusterReader(KvClient client, RetryPolicy retries, Cancel
         {
             using var read = new CollectionRead(key, (await client.GetRingAsync()).Level, attempt, TemporaryFile.Create);
             while (read.Next is { } request)
-                read.Take((await retries.Until(() => client.Invoke(name, request, cancelled), one => one.Problem)).Value!);
+                read.Take((await retries.Until(() => client.Invoke(name, request, cancelled), ProblemOf)).Value!);
             if (!read.IsComplete) continue;
 
             // A page has no siblings, and only the primaries can confirm that a key is absent.
@@ -159,7 +162,7 @@ internal sealed class ClusterReader(KvClient client, RetryPolicy retries, Cancel
 
         async Task<(ExportPage? Page, bool IsMissed)> Read()
         {
-            var read = await retries.Until(Ask, one => one.Problem);
+            var read = await retries.Until(Ask, ProblemOf);
             return (read.Value,
                 read.Value is null && !bucket.IsStrong && (await State(bucket, key)).Status == ReadStatus.WrongType);
         }
@@ -167,6 +170,11 @@ internal sealed class ClusterReader(KvClient client, RetryPolicy retries, Cancel
         async Task<ObjectResult<ExportPage?>> Ask() =>
             await client.Invoke(new BucketKey(bucket.Name, key), ExportPage.Ask(key, after: null), ExportPage.Read, cancelled);
     }
+
+    private string ProblemOf<T>(ObjectResult<T> read) =>
+        ReportsPartialKeys && read.Problem.Contains(CommandErrors.PartlyRestored.Text, StringComparison.Ordinal)
+            ? throw new PartialKeyException()
+            : read.Problem;
 
     /// <summary>Returns the key's string values, or null if it holds an object.</summary>
     private async Task<FileRow[]?> Strings(BucketDefinition bucket, Key key)

@@ -118,7 +118,7 @@ internal sealed class ClusterWriter(
     }
 
     /// <summary>A batch states its versions. After a bucket was emptied, they must exceed those of its former keys.</summary>
-    private ulong VersionIn(BucketDefinition bucket, long now)
+    public ulong VersionIn(BucketDefinition bucket, long now)
     {
         if (!bucket.IsStrong) return 0;
         return Buckets?.MayHavePredecessor(bucket) == true ? StrongKeySet.FloorAt(now) : 1;

@@ -1,4 +1,5 @@
 using KvStore.Data;
+using KvStore.Transfer.Formats;
 
 namespace KvStore.Transfer.Keys;
 
@@ -24,6 +25,19 @@ internal static class ImportInput
         return file.CanSeek ? file : Copy(file, cancelled);
     }
 
+    /// <summary>Returns a temporary file with the content of a compressed one, or null if it is not compressed.</summary>
+    public static FileStream? Unpack(FileStream file, CancellationToken cancelled)
+    {
+        try
+        {
+            return GzipInput.Open(file) is { } unpacked ? Copy(unpacked, cancelled) : null;
+        }
+        catch (InvalidDataException)
+        {
+            throw new TransferAbortedException(GzipInput.Damaged);
+        }
+    }
+
     private static FileStream Copy(Stream pipe, CancellationToken cancelled)
     {
         using var input = pipe;
@@ -40,7 +54,7 @@ internal static class ImportInput
                 if (disk.AvailableFreeSpace < SparedBytes)
                     throw new TransferException(
                         TransferFailure.Refused,
-                        $"{disk.Name} has no room for the input; nothing was written. Import a file, or set TMPDIR.");
+                        $"{disk.Name} has no room for the input; nothing was written. Set TMPDIR, or import an unpacked file.");
             }
             copy.Flush();
             copy.Position = 0;

@@ -141,9 +141,9 @@ internal sealed class ImportPlan(Stream file, ImportOptions options, ImportTarge
             if (selected > MaxKeys)
                 diagnostics.Mistake(
                     rows[0].Line, $"An import takes at most {MaxKeys:N0} keys. Import parts, by --bucket or --match.");
-            else if ((MistakeOfBucket(entry) ?? MistakeOfStream(entry)) is { } mistake)
+            else if (MistakeOfBucket(entry) is { } mistake)
                 diagnostics.Mistake(rows[0].Line, mistake);
-            else if (!isRefused && RefusalOf(entry) is { } refusal)
+            else if (!isRefused && (RefusalOf(entry) ?? MistakeOfStream(entry)) is { } refusal)
             {
                 isRefused = true;
                 refused++;
@@ -237,14 +237,24 @@ internal sealed class ImportPlan(Stream file, ImportOptions options, ImportTarge
                 bytes = 0;
                 membersBefore = 0;
             }
-            else if (MistakeAfter(rows, bytes, row) is { } mistake)
+            else if (!Follows(rows, row))
             {
-                diagnostics.Mistake(row.Line, mistake);
+                // The key's other rows may be anywhere, so skipping this one could leave a part of the key.
+                diagnostics.Mistake(
+                    row.Line,
+                    $"Sibling {row.Sibling} must follow an earlier sibling of its key. "
+                    + "Sort the rows by bucket, key and sibling.");
+                continue;
+            }
+            else if (RefusalAfter(rows, bytes, row) is { } refusal)
+            {
+                if (diagnostics.SkipsRefused) rows[^1] = rows[^1] with { Refusal = refusal };
+                else diagnostics.Refuse(row.Line, refusal);
                 continue;
             }
             if (row.Type == ObjectType.Bytes)
             {
-                if (options.TakesLatestSibling) rows.Clear();
+                if (options.TakesLatestSibling && rows is not [.., { Refusal: not null }]) rows.Clear();
                 Add(row);
                 continue;
             }
@@ -305,10 +315,12 @@ internal sealed class ImportPlan(Stream file, ImportOptions options, ImportTarge
     private bool IsForProjection(FileRow row) =>
         target.Bucket(BucketOf(row)) is { } bucket && ProjectionKeys.IsProjection(bucket.Name, bucket.IsStrong) && IsWanted(row);
 
-    private string? MistakeAfter(List<FileRow> rows, long bytes, FileRow row)
+    private static bool Follows(List<FileRow> rows, FileRow row) =>
+        rows is [.., var before] && before.Key == row.Key && before.Bucket == row.Bucket && before.Sibling < row.Sibling;
+
+    private string? RefusalAfter(List<FileRow> rows, long bytes, FileRow row)
     {
-        if (rows is not [.., var before] || before.Key != row.Key || before.Bucket != row.Bucket || before.Sibling >= row.Sibling)
-            return $"Sibling {row.Sibling} must follow an earlier sibling of its key. Sort the rows by bucket, key and sibling.";
+        var before = rows[^1];
         if (before.Type != row.Type)
             return $"The key is a {before.Type.Name()} in the row before, and a {row.Type.Name()} here. Keep one.";
         if (row.Type != ObjectType.Bytes)
@@ -346,7 +358,7 @@ internal sealed class ImportPlan(Stream file, ImportOptions options, ImportTarge
     private string? MistakeOfStream(ImportEntry entry)
     {
         if (entry.IsFirst) _stream = entry.Rows[0].Type == ObjectType.Stream ? new StreamCheck() : null;
-        if (_stream is not { } stream || entry.Rows[^1].Refusal is not null) return null;
+        if (_stream is not { } stream) return null;
         var mistake = entry.Rows.SelectMany(row => row.Members).Select(StreamItem.Of).OfType<StreamItem>().Select(stream.Add)
             .FirstOrDefault(problem => problem is not null) ?? (entry.IsLast ? stream.ProblemAtEnd : null);
         if (mistake is not null) _stream = null;
@@ -398,7 +410,7 @@ internal sealed class ImportPlan(Stream file, ImportOptions options, ImportTarge
     private string? RefusalOf(ImportEntry entry)
     {
         var (name, rows) = entry;
-        if (rows[^1].Refusal is { } refusal) return refusal;
+        if (rows.FirstOrDefault(static row => row.Refusal is not null)?.Refusal is { } refusal) return refusal;
         if (name.IsReserved || target.Bucket(name) is not { } bucket) return null;
         if (DenialOf(entry) is { } denial) return denial;
         if (StagingKeys.Contains(rows[0].Key.Span)) return $"The key cannot be written: {StagingKeys.Refusal}.";

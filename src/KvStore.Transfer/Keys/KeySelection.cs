@@ -17,6 +17,14 @@ internal sealed record KeySelection(IReadOnlyList<string> Buckets, IReadOnlyList
 
     public bool Takes(BucketName bucket) => Buckets.Count == 0 || Buckets.Contains(bucket.Value);
 
-    public bool Takes(Key key) =>
-        _patterns.Length == 0 || Array.Exists(_patterns, pattern => GlobPattern.Matches(pattern, key.Span));
+    public bool Takes(Key key) => Takes(key.Span);
+
+    public bool Takes(ReadOnlySpan<byte> key)
+    {
+        foreach (var pattern in _patterns)
+        {
+            if (GlobPattern.Matches(pattern, key)) return true;
+        }
+        return _patterns.Length == 0;
+    }
 }

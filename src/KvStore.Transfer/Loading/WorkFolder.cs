@@ -43,7 +43,7 @@ internal sealed class WorkFolder : IDisposable
         catch (StoreLockedException)
         {
             throw new TransferException(
-                TransferFailure.Refused, "another kv is working on the same file; nothing was done. Wait until it has ended.");
+                TransferFailure.Refused, "another kv is doing the same work; nothing was done. Wait until it has ended.");
         }
         catch (StorageIOException problem)
         {
@@ -62,14 +62,30 @@ internal sealed class WorkFolder : IDisposable
     /// <summary>
     /// Opens the directory for an import's progress. It is not next to the input, which may be a pipe or on a read-only disk.
     /// </summary>
-    public static WorkFolder OfImport(object job)
+    public static WorkFolder OfImport(object job) =>
+        new(PathOfImport(job), "Set XDG_STATE_HOME to a folder for the import's progress.");
+
+    public static string PathOfImport(object job)
     {
         var state = Environment.GetEnvironmentVariable("XDG_STATE_HOME") is { Length: > 0 } named
             ? named
             : Path.Combine(Environment.GetFolderPath(Environment.SpecialFolder.UserProfile), ".local", "state");
-        return new WorkFolder(
-            Path.GetFullPath(Path.Combine(state, "kvstore", "imports", Fingerprint(job))),
-            "Set XDG_STATE_HOME to a folder for the import's progress.");
+        return Path.GetFullPath(Path.Combine(state, "kvstore", "imports", Fingerprint(job)));
+    }
+
+    /// <summary>Whether another process has the directory open.</summary>
+    public static bool IsInUse(string path)
+    {
+        if (!File.Exists(Path.Combine(path, Lock))) return false;
+        try
+        {
+            Files.Lock(Path.Combine(path, Lock)).Dispose();
+            return false;
+        }
+        catch (StoreLockedException)
+        {
+            return true;
+        }
     }
 
     public string PathOf(string name) => Path.Combine(_path, name);

@@ -73,7 +73,7 @@ internal sealed class CsvItemReader(BoundedText text, ItemConverter converter, I
         }
         catch (InvalidDataException)
         {
-            diagnostics.Mistake(1, TableInput.DamagedGzip);
+            diagnostics.Mistake(1, GzipInput.Damaged);
         }
         return null;
     }
@@ -101,7 +101,7 @@ internal sealed class CsvItemReader(BoundedText text, ItemConverter converter, I
             }
             catch (InvalidDataException)
             {
-                diagnostics.Mistake(line, TableInput.DamagedGzip);
+                diagnostics.Mistake(line, GzipInput.Damaged);
                 return null;
             }
         }

@@ -76,7 +76,7 @@ internal sealed class JsonItemReader(TextReader text, ItemConverter converter, b
         }
         catch (Exception problem) when (problem is BadRowException or InvalidDataException)
         {
-            Stop(_json.Line, problem is BadRowException ? problem.Message : TableInput.DamagedGzip);
+            Stop(_json.Line, problem is BadRowException ? problem.Message : GzipInput.Damaged);
             return false;
         }
     }

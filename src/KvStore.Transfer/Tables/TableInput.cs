@@ -1,4 +1,3 @@
-using System.IO.Compression;
 using System.Security.Cryptography;
 using System.Text;
 using System.Text.Json;
@@ -14,16 +13,11 @@ namespace KvStore.Transfer.Tables;
 /// </summary>
 internal sealed class TableInput
 {
-    public const string DamagedGzip = "The compressed data is damaged or cut off. Copy the file again.";
-
     private const int StartCharacters = 64 * 1024;
 
     private readonly Stream? _file;
     private readonly string[] _paths = [];
     private readonly bool _skipsCsv;
-
-    /// <summary>By default, .NET takes the end of a truncated gzip file for the end of its data.</summary>
-    static TableInput() => AppContext.SetSwitch("System.IO.Compression.UseStrictValidation", true);
 
     /// <param name="file">A seekable stream, which is left open.</param>
     public TableInput(Stream file) => _file = file;
@@ -68,7 +62,7 @@ internal sealed class TableInput
         }
         catch (InvalidDataException)
         {
-            // Only tables are read from gzip files, so their reader reports the damage.
+            // Either reader would report the damage.
             return true;
         }
     }
@@ -150,7 +144,7 @@ internal sealed class TableInput
         }
         catch (Exception problem) when (problem is BadRowException or InvalidDataException)
         {
-            diagnostics.Mistake(1, problem is BadRowException ? problem.Message : DamagedGzip);
+            diagnostics.Mistake(1, problem is BadRowException ? problem.Message : GzipInput.Damaged);
             return null;
         }
     }
@@ -158,18 +152,9 @@ internal sealed class TableInput
     /// <summary>Detects an export in Ion's text form that lacks the version marker.</summary>
     private static bool IsIon(string start) => start.StartsWith("{Item:", StringComparison.Ordinal);
 
-    /// <summary>Leaves the file at its start.</summary>
-    private static bool IsCompressed(Stream file)
-    {
-        file.Position = 0;
-        var signature = (file.ReadByte(), file.ReadByte());
-        file.Position = 0;
-        return signature == (0x1F, 0x8B);
-    }
-
     private static Encoding EncodingOf(Stream file, string? asked)
     {
-        using var unpacked = IsCompressed(file) ? new GZipStream(file, CompressionMode.Decompress, leaveOpen: true) : null;
+        using var unpacked = GzipInput.Open(file);
         var start = new byte[TextEncodings.SignatureBytes];
         var length = (unpacked ?? file).ReadAtLeast(start, start.Length, throwOnEndOfStream: false);
         // DynamoDB compresses an empty file for an empty partition.
@@ -186,10 +171,10 @@ internal sealed class TableInput
 
     private static StreamReader OpenText(Stream file, Encoding encoding)
     {
-        var isCompressed = IsCompressed(file);
+        var unpacked = GzipInput.Open(file);
         return new StreamReader(
-            isCompressed ? new GZipStream(file, CompressionMode.Decompress, leaveOpen: true) : file, encoding,
-            detectEncodingFromByteOrderMarks: false, bufferSize: 16 * 1024, leaveOpen: !isCompressed);
+            unpacked ?? file, encoding, detectEncodingFromByteOrderMarks: false, bufferSize: 16 * 1024,
+            leaveOpen: unpacked is null);
     }
 
     private IEnumerable<Stream> Files()

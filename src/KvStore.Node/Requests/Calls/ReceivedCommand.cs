@@ -24,10 +24,6 @@ internal sealed class ReceivedCommand(ParsedCommand command, Invocation invocati
     private static readonly Reply.Error NoMemory = new(
         "BUSY", "the key's leader has no memory for this command; nothing was changed, try again or work on less at a time");
 
-    private static readonly Reply.Error PartlyRestored = new(
-        "TRYAGAIN",
-        "the key is being restored or imported; nothing was changed, try again. After an interruption, finish it or DEL the key");
-
     public static readonly Reply.Error StagingName = new("ERR", $"{StagingKeys.Refusal}; nothing was changed. Use another key.");
 
     private static readonly Func<TimeSpan>? ProcessorTime = ThreadClock.IsSupported ? ThreadClock.Read : null;
@@ -191,7 +187,7 @@ internal sealed class ReceivedCommand(ParsedCommand command, Invocation invocati
         if (WouldSeePart(values, at))
         {
             values.Clear();
-            return Encoded(ResultOf(PartlyRestored));
+            return Encoded(ResultOf(CommandErrors.PartlyRestored));
         }
         if (_gate is not null && command is not KeyCommand { ReadsMembers: false })
             at = at with { Work = new WorkBudget { Memory = MemoryAt(at) } };

@@ -19,10 +19,14 @@ public sealed class StreamRowsSpec
     [InlineData($$"""{"id":"1","fields":["f"]},{{Last}}""", "The entry 1-0 must have at least one field")]
     [InlineData($"{Last},{Group},{Group}", "A stream has the same group twice")]
     [InlineData($"{Last},{Group},{Pending}", "A consumer must follow its group")]
+    public void An_inconsistent_stream_refuses_the_file_and_is_named(string items, string mistake) =>
+        new TestImport(Stream(items)).AssertMistake($"line 1, key 'k' in default: {mistake}");
+
+    [Theory]
     [InlineData("""{"last_id":"soon"}""", "The last_id 'soon' of a stream must be an ID")]
     [InlineData("""{"last_id":"1","entries_added":-1}""", "The entries_added '-1' of a stream must be")]
     [InlineData("""{"id":"1"}""", "The value")]
-    public void An_inconsistent_stream_refuses_the_file(string items, string mistake) =>
+    public void A_malformed_stream_refuses_the_file(string items, string mistake) =>
         new TestImport(Stream(items)).AssertMistake($"line 1: {mistake}");
 
     [Fact]
