@@ -13,7 +13,7 @@ namespace KvStore.Redis.Commands.Dumps;
 /// </summary>
 internal static class Payload
 {
-    private const int Trailer = sizeof(ushort) + sizeof(ulong);
+    public const int Trailer = sizeof(ushort) + sizeof(ulong);
 
     public static ReadOnlyMemory<byte> Write(KeyValue current, CommandContext at)
     {

@@ -59,7 +59,7 @@ internal sealed class CommandReplay(ShardWriter shard, StreamPosition start, Fol
             case "CLUSTER" when OptionAt(command, 0) == "SYNCSLOTS":
                 break;
             case "FUNCTION":
-                if (OptionAt(command, 0) is "LOAD" or "RESTORE") rules.RefuseLibraries();
+                if (AddsLibrary(command)) rules.RefuseLibraries();
                 break;
             default:
                 if (!MayBeExpiry(command)) CountWrite(command);
@@ -84,6 +84,13 @@ internal sealed class CommandReplay(ShardWriter shard, StreamPosition start, Fol
         && number is >= 0 and <= int.MaxValue
             ? (int)number
             : throw new ReplayException(command.Name, "its arguments are unknown");
+
+    /// <summary>An atomic migration of slots restores the source shard's libraries, even if there are none.</summary>
+    private static bool AddsLibrary(Invocation function) => OptionAt(function, 0) switch
+    {
+        "RESTORE" => function.Arguments is [_, { Length: > Payload.Trailer }, ..],
+        var subcommand => subcommand == "LOAD",
+    };
 
     private static Predicate<int> SlotsOf(Invocation trim)
     {

@@ -48,7 +48,7 @@ internal readonly record struct KeyDigest(ObjectType Type, long ExpiresAt, long 
         if (!stored.Exists) return "only in Redis";
         if (!Exists) return "only in KvStore";
         if (stored == Partial || stored == Changing) return "not completely written in KvStore";
-        if (Type != stored.Type) return $"{Type.Noun()} in Redis, {stored.Type.Noun()} in KvStore";
+        if (Type != stored.Type) return $"the type is {Type.Name()} in Redis, and {stored.Type.Name()} in KvStore";
         if (Count != stored.Count && Type == ObjectType.Bytes) return $"{stored.Count} siblings in KvStore";
         if (Count != stored.Count && Type is not (ObjectType.Stream or ObjectType.Array))
             return $"{Count:N0} members in Redis, {stored.Count:N0} in KvStore";

@@ -43,8 +43,8 @@ public sealed partial class MigrationSpec(ThreeNodes nodes) : SharedClusterSpec(
     {
         using var redis = await Migration.StartRedis();
         using var source = await RespClient.Connect(redis.Port);
-        (await Cluster.Kv("bucket", "create", "moved", "--policy", policy)).EnsureSuccess("kv bucket create");
-        using var migration = new Migration(Cluster, $"redis://127.0.0.1:{redis.Port}/0", "--into", "moved");
+        (await Cluster.Kv("bucket", "create", policy, "--policy", policy)).EnsureSuccess("kv bucket create");
+        using var migration = new Migration(Cluster, $"redis://127.0.0.1:{redis.Port}/0", "--into", policy);
         var random = new Random(112);
         GeneratedTypeCommands[] types = [new(random, "small"), new(random, "large")];
         GeneratedStreamCommands[] streams = [new(random, "few", isLarge: false), new(random, "many", isLarge: true)];
@@ -61,8 +61,9 @@ public sealed partial class MigrationSpec(ThreeNodes nodes) : SharedClusterSpec(
         }
 
         await migration.FinishAndCompare();
-        Assert.Contains("sync_full:1\r", (await source.Ask("INFO", "stats")).Text, StringComparison.Ordinal);
-        (await Cluster.Kv("bucket", "drop", "moved", "--yes")).EnsureSuccess("kv bucket drop");
+        (await Cluster.Kv("bucket", "drop", policy, "--yes")).EnsureSuccess("kv bucket drop");
+        var statistics = await source.Ask("INFO", "stats");
+        Assert.True(statistics.Text!.Contains("sync_full:1\r", StringComparison.Ordinal), migration.Follower.Log);
     }
 
     [Fact]
@@ -77,7 +78,7 @@ public sealed partial class MigrationSpec(ThreeNodes nodes) : SharedClusterSpec(
             (["SET", "a", "1"], ["SET", "b", "1"], "'a' in default: only in Redis"),
             (["PING"], ["PING"], "'b' in default: only in KvStore"),
             (["SET", "c", "1"], ["SET", "c", "2"], "'c' in default: the values differ"),
-            (["SADD", "d", "1"], ["SET", "d", "1"], "'d' in default: a set in Redis"),
+            (["SADD", "d", "1"], ["SET", "d", "1"], "'d' in default: the type is set in Redis, and string in KvStore"),
             (["RPUSH", "e", "1", "2"], ["RPUSH", "e", "2", "1"], "'e' in default: the members differ"),
             (["SET", "f", "1", "PXAT", "9000000000000"], ["SET", "f", "1"], "'f' in default: PEXPIRETIME 9000000000000 in Redis"),
             (["HSETEX", "g", "EX", "9999", "FIELDS", "1", "f", "1"], ["HSET", "g", "f", "1"], "'g' in default: the fields or"),
@@ -165,7 +166,7 @@ public sealed partial class MigrationSpec(ThreeNodes nodes) : SharedClusterSpec(
     }
 
     [Theory]
-    [InlineData("--ttl", "1h", "default time to live")]
+    [InlineData("--ttl", "3600", "default time to live")]
     [InlineData("--when-full", "evict", "evicts keys")]
     public async Task A_bucket_that_would_lose_keys_is_refused(string option, string value, string reason)
     {
