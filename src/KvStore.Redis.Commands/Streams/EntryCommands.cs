@@ -19,7 +19,7 @@ internal static class EntryCommands
         var (given, hasSequence) = index < arguments.Count ? NewId(arguments, index) : default;
         if (name is not null && given is not null && !isReplicated)
             throw Refused("syntax error, IDMP/IDMPAUTO can be used only with auto-generated IDs");
-        trim.Validate(needsStrategy: false);
+        trim.Validate(needsStrategy: false, isReplicated);
         ReadOnlyMemory<byte>[] fields = [.. arguments.From(index + 1)];
         if (fields.Length == 0 || fields.Length % 2 != 0) throw arguments.WrongNumber();
         if (hasSequence && given == StreamId.Zero) throw Refused("The ID specified in XADD must be greater than 0-0");
@@ -40,14 +40,16 @@ internal static class EntryCommands
         };
     }
 
-    public static OnObject Trim(Arguments arguments)
+    public static OnObject Trim(Arguments arguments) => Trim(arguments, isReplicated: false);
+
+    public static OnObject Trim(Arguments arguments, bool isReplicated)
     {
         var trim = new StreamTrim();
         for (var index = 1; index < arguments.Count; index++)
         {
             if (!trim.TryParse(arguments, ref index)) throw RefusedException.Syntax();
         }
-        trim.Validate(needsStrategy: true);
+        trim.Validate(needsStrategy: true, isReplicated);
         return cells => MemberReplies.Of(trim.Apply(new StreamDraft(cells)));
     }
 

@@ -11,9 +11,12 @@ internal static class StreamCommands
 
     private static readonly KeyPositions Second = new(2, 2, 1);
 
-    /// <summary>XADD as Redis sends it to a replica. It is not in the table, so clients cannot send it.</summary>
-    public static readonly CommandTableEntry ReplicatedAdd =
-        Streams.OnObject("XADD", -5, Stores | NeedsMajority, "", arguments => EntryCommands.Add(arguments, isReplicated: true));
+    /// <summary>The forms that Redis sends only to its replicas. Clients cannot send them.</summary>
+    public static readonly CommandTableEntry[] Replicated =
+    [
+        Streams.OnObject("XADD", -5, Stores, "", arguments => EntryCommands.Add(arguments, isReplicated: true)),
+        Streams.OnObject("XTRIM", -4, Removes, "", arguments => EntryCommands.Trim(arguments, isReplicated: true)),
+    ];
 
     public static readonly CommandTableEntry[] All =
     [

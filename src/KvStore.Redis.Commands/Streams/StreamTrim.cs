@@ -45,8 +45,10 @@ internal sealed class StreamTrim
     }
 
     /// <summary>Checks the combination of options after the last one is parsed.</summary>
-    public void Validate(bool needsStrategy)
+    public void Validate(bool needsStrategy, bool isReplicated)
     {
+        // Redis sends its replicas the exact result of an approximate trim, and leaves the LIMIT in the command.
+        if (isReplicated) _limit = null;
         if (_limit > 0 && !HasStrategy)
             throw new RefusedException("syntax error, LIMIT cannot be used without specifying a trimming strategy");
         if (needsStrategy && !HasStrategy)

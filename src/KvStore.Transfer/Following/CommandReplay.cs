@@ -162,7 +162,8 @@ internal sealed class CommandReplay(ShardWriter shard, StreamPosition start, Fol
 
     private void RunOnKeys(Invocation invocation, long now)
     {
-        var definition = invocation.Name == "XADD" ? StreamCommands.ReplicatedAdd : CommandTable.Find(invocation.Name);
+        var definition = Array.Find(StreamCommands.Replicated, form => form.Name == invocation.Name)
+            ?? CommandTable.Find(invocation.Name);
         if (!CommandTable.TryParseAs(definition, invocation, out var command, out var wrong))
             throw new ReplayException(invocation.Name, wrong.Text);
         if (command.KeysIn(invocation).Any(Draft.IsRefused) && !TryAdmit(command, invocation)) return;

@@ -1,3 +1,4 @@
+using KvStore.Redis.Commands.Streams;
 using KvStore.Transfer;
 using KvStore.Transfer.Following;
 
@@ -164,13 +165,16 @@ public sealed class ShadowSpec
         Assert.Throws<ReplayException>(() => shadow.Run(command));
     }
 
-    [Fact]
-    public void An_idempotent_addition_is_repeated_with_the_ID_that_Redis_gave_it()
+    [Theory]
+    [InlineData("XADD s IDMP producer m 9-0 f 3", 3)]
+    [InlineData("XADD s MAXLEN = 1 LIMIT 1 9-0 f 3", 1)]
+    [InlineData("XTRIM s MAXLEN = 1 LIMIT 100", 1)]
+    public void The_forms_of_stream_commands_that_only_replicas_get_are_repeated(string command, long length)
     {
         using var shadow = new TestShadow();
 
-        shadow.Commit("XADD s IDMP producer m 5-0 f 1", "XADD s IDMP producer m 9-0 f 2");
+        shadow.Commit("XADD s IDMP producer m 5-0 f 1", "XADD s 6-0 f 2", command);
 
-        Assert.Equal(2, Redis.Commands.Streams.StreamContent.Of(shadow.Read("s").Members!).Length);
+        Assert.Equal(length, StreamContent.Of(shadow.Read("s").Members!).Length);
     }
 }
