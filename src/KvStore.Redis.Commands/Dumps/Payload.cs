@@ -52,8 +52,13 @@ internal static class Payload
 
     /// <summary>Begins to read a payload without the limits of a command.</summary>
     /// <exception cref="RdbFormatException">The payload is damaged.</exception>
-    public static RdbValue Open(ReadOnlyMemory<byte> payload) =>
-        IsIntact(payload.Span) ? Open(new PayloadReader(payload[..^Trailer]), payload.Span) : throw PayloadReader.Damaged();
+    public static RdbValue Open(ReadOnlyMemory<byte> payload)
+    {
+        // Redis leaves the checksum at zero in an atomic migration of slots.
+        var lacksChecksum = payload.Length >= Trailer && !payload.Span[^sizeof(ulong)..].ContainsAnyExcept((byte)0);
+        if (!lacksChecksum && !IsIntact(payload.Span)) throw PayloadReader.Damaged();
+        return Open(new PayloadReader(payload[..^Trailer]), payload.Span);
+    }
 
     private static RdbValue Open(PayloadReader reader, ReadOnlySpan<byte> payload)
     {

@@ -1,7 +1,6 @@
 using System.Globalization;
 using System.Text;
 using KvStore.Redis.Commands;
-using KvStore.Redis.Commands.Dumps;
 using KvStore.Transfer.Sources;
 
 namespace KvStore.Transfer.Comparing;
@@ -111,15 +110,7 @@ internal sealed class RedisKeys(RedisSource source, RedisLayout layout)
         }
         if (reply.Error is { } error) throw RedisException.Of(server, "DUMP", error);
         if (reply is not { Payload: Reply.Bytes payload, Expiry: Reply.Integer expiry }) return default;
-        if (expiry.Value == NoSuchKey) return default;
-        try
-        {
-            return SourceValue.Of(Payload.Open(payload.Value), Math.Max(0, expiry.Value));
-        }
-        catch (RdbFormatException)
-        {
-            return new SourceValue(default, "Its DUMP is damaged, or has an unknown format.");
-        }
+        return expiry.Value == NoSuchKey ? default : SourceValue.OfPayload(payload.Value, Math.Max(0, expiry.Value));
     }
 
     private readonly record struct Dumped(Reply Payload, Reply Expiry)

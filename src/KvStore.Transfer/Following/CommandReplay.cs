@@ -189,7 +189,7 @@ internal sealed class CommandReplay(ShardWriter shard, StreamPosition start, Fol
     {
         if (command.Arguments is not [var name, var expiry, var payload, ..] || !ArgumentParser.TryInteger(expiry, out var at))
             throw new ReplayException(command.Name, "its arguments are unknown");
-        var (value, refusal) = SourceValue.Of(Payload.Open(payload), at);
+        var (value, refusal) = SourceValue.OfPayload(payload, at);
         Draft.Delete(name);
         if (refusal is not null) Draft.Refuse(name, refusal);
         else if (value.Exists) Draft.Values.Apply(name, Change.CopyOf(value));

@@ -12,7 +12,7 @@ internal readonly record struct SourceValue(KeyValue Value, string? Refusal = nu
     /// <summary>A collection is held in memory, and is written to the shadow copy in one batch.</summary>
     public const long MaxCollectionBytes = 256L << 20;
 
-    /// <summary>Reads a value of a snapshot or of DUMP.</summary>
+    /// <summary>Reads a value of a snapshot.</summary>
     public static SourceValue Of(RdbValue read, long expiresAt)
     {
         var members = new List<Member>();
@@ -28,6 +28,19 @@ internal readonly record struct SourceValue(KeyValue Value, string? Refusal = nu
         if (members.Count == 0) return default;
         members.Sort(static (a, b) => a.Name.Span.SequenceCompareTo(b.Name.Span));
         return Of(KeyValue.Of(Members.OfSorted(read.Type, members), expiresAt));
+    }
+
+    /// <summary>Reads the payload of DUMP or RESTORE.</summary>
+    public static SourceValue OfPayload(ReadOnlyMemory<byte> payload, long expiresAt)
+    {
+        try
+        {
+            return Of(Payload.Open(payload), expiresAt);
+        }
+        catch (RdbFormatException)
+        {
+            return new SourceValue(default, "Its DUMP is damaged, or has an unknown format.");
+        }
     }
 
     /// <summary>Checks a value against the limits.</summary>
