@@ -1,3 +1,4 @@
+using System.Text.RegularExpressions;
 using KvStore.Transfer;
 
 namespace KvStore.Cli.Output;
@@ -5,7 +6,7 @@ namespace KvStore.Cli.Output;
 /// <summary>
 /// Reports a failed command on stderr. With --json, it also prints an object on stdout, where a program expects the result.
 /// </summary>
-internal sealed class FailureOutput(bool wantsJson)
+internal sealed partial class FailureOutput(bool wantsJson)
 {
     /// <summary>Returns whether the arguments contain --json, even if they cannot be parsed.</summary>
     public static bool WantsJson(IEnumerable<string> arguments) =>
@@ -14,6 +15,7 @@ internal sealed class FailureOutput(bool wantsJson)
     /// <returns>The exit code.</returns>
     public int Say(int exitCode, string message)
     {
+        message = CredentialsInUrl().Replace(message, "$1***@");
         var outcome = exitCode == ExitCode.Unknown ? "unknown" : "refused";
         try
         {
@@ -54,4 +56,8 @@ internal sealed class FailureOutput(bool wantsJson)
         TransferFailure.WrongUsage => ExitCode.Usage,
         _ => ExitCode.Unknown,
     };
+
+    /// <summary>An error may repeat an argument that is the URL of a Redis server, also a mistyped one.</summary>
+    [GeneratedRegex(@"\b((?:redis|valkey)s?:/*)\S+@", RegexOptions.IgnoreCase)]
+    private static partial Regex CredentialsInUrl();
 }

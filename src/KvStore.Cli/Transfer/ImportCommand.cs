@@ -127,11 +127,11 @@ internal sealed class ImportCommand
         var folder = parsed.GetValue(_work) is { } work
             ? Path.Combine(Path.GetFullPath(work), "kvstore-import")
             : WorkFolder.PathOfImport(new { server = $"{server}", server.Database });
-        var verb = new ServerImportVerb(_cluster.Open(parsed, cancelled), server, rules, folder)
+        var options = new ServerImportOptions(server, rules, folder, mode, bulk.Timeout)
         {
-            Mode = mode, Restarts = restarts, Timeout = bulk.Timeout, Asks = Asks(parsed),
+            Restarts = restarts, Asks = Asks(parsed),
         };
-        return verb.Run();
+        return new ServerImportVerb(_cluster.Open(parsed, cancelled), options).Run();
     }
 
     private async Task<int> ImportFile(ParseResult parsed, CancellationToken cancelled)
@@ -236,7 +236,7 @@ internal sealed class ImportCommand
             if (!parsed.GetValue(_skipSpace)) await new CapacityCheck(context).Run(plan.Loads());
             if (!parsed.GetValue(_dry))
             {
-                if (Asks(parsed)) await ImportOutput.ConfirmOverwrite(context, plan.Buckets, plan.Keys);
+                if (Asks(parsed)) await ConfirmOverwrite(context, plan);
                 using var folder = FolderOf(file, options, ring, plan);
                 var start = folder.Load<ImportPosition>(bulk.Unfinished, $"an earlier import of {name}")
                     ?? ImportPosition.Beginning(plan.Now);
@@ -267,6 +267,15 @@ internal sealed class ImportCommand
     }
 
     private bool Asks(ParseResult parsed) => Confirmation.IsNeeded(parsed, _yes) && !parsed.GetValue(_keep);
+
+    private static async Task ConfirmOverwrite(VerbContext context, ImportPlan plan)
+    {
+        var buckets = await BucketContents.OfAll(context);
+        var atRisk = Math.Min(plan.Keys, plan.Buckets.Sum(bucket => buckets.GetValueOrDefault(bucket.Value)?.Keys ?? plan.Keys));
+        if (atRisk == 0) return;
+        HttpVerb.Remark($"This overwrites up to {ProgressLine.Count(atRisk, "existing key")}. --keep-existing keeps them.");
+        await Confirmation.Require(context.Cancelled);
+    }
 
     private static void CheckNotEmptied(ImportPlan plan, Ring before, Ring after)
     {

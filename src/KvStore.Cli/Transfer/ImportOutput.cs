@@ -1,7 +1,5 @@
 using KvStore.Cli.Commands;
-using KvStore.Cli.Nodes;
 using KvStore.Cli.Output;
-using KvStore.Core.Identity;
 using KvStore.Redis.Commands.Dumps;
 using KvStore.Transfer.Formats;
 using KvStore.Transfer.Keys;
@@ -50,18 +48,6 @@ internal static class ImportOutput
                 + $"  {string.Join("\n  ", diagnostics.Mistakes)}" + (diagnostics.IsFull ? "\nThe rest was not checked." : "")
                 + (diagnostics.HasRefusals && !skipsRefused
                     ? $"\nWith --skip-refused, {things} that cannot be stored are left out and the others are imported." : ""));
-    }
-
-    /// <summary>Asks whether so many keys may be written to these buckets, unless they are empty.</summary>
-    public static async Task ConfirmOverwrite(VerbContext context, IEnumerable<BucketName> buckets, long keys)
-    {
-        var contents = await BucketContents.OfAll(context);
-        var counts = buckets.Select(bucket => contents.GetValueOrDefault(bucket.Value)?.Keys).ToList();
-        var atRisk = counts.Contains(null) ? keys : Math.Min(keys, counts.Sum() ?? 0);
-        if (atRisk == 0) return;
-        var what = atRisk == long.MaxValue ? "existing keys" : $"up to {ProgressLine.Count(atRisk, "existing key")}";
-        HttpVerb.Remark($"This overwrites {what}.{(keys == long.MaxValue ? "" : " --keep-existing keeps them.")}");
-        await Confirmation.Require(context.Cancelled);
     }
 
     /// <summary>Reports the keys or items whose history a resumed import could not find out.</summary>

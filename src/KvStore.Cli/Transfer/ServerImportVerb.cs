@@ -1,11 +1,7 @@
 using System.Diagnostics;
-using KvStore.Cli.Commands;
 using KvStore.Cli.Nodes;
 using KvStore.Cli.Output;
-using KvStore.Client;
-using KvStore.Core.Accounts;
-using KvStore.Core.Identity;
-using KvStore.Core.Placement;
+using KvStore.Storage;
 using KvStore.Transfer;
 using KvStore.Transfer.Following;
 using KvStore.Transfer.Keys;
@@ -14,166 +10,103 @@ using KvStore.Transfer.Sources;
 
 namespace KvStore.Cli.Transfer;
 
-internal enum ServerImportMode
-{
-    /// <summary>Copies a server whose writers have stopped.</summary>
-    Once,
-
-    Follow,
-
-    /// <summary>Ends an import that has been following, whether its process still runs or not.</summary>
-    Finish,
-}
-
 /// <summary>kv import with the URL of a Redis server.</summary>
-/// <param name="context">The command.</param>
-/// <param name="server">The source.</param>
-/// <param name="rules">The user's choices.</param>
-/// <param name="path">The work folder.</param>
-internal sealed class ServerImportVerb(VerbContext context, RedisAddress server, FollowRules rules, string path)
+internal sealed class ServerImportVerb(VerbContext context, ServerImportOptions options)
 {
-    private readonly FinishRequest _request = new(path);
+    private readonly FinishRequest _request = new(options.Folder);
     private readonly Stopwatch _clock = Stopwatch.StartNew();
-
-    public required ServerImportMode Mode { get; init; }
-
-    public required bool Restarts { get; init; }
-
-    public required TimeSpan Timeout { get; init; }
-
-    /// <summary>Whether to ask before a new import overwrites keys.</summary>
-    public required bool Asks { get; init; }
 
     public async Task<int> Run()
     {
-        if (Mode == ServerImportMode.Finish && await AskFollower() is { } answered) return Report(answered);
-        using var folder = new WorkFolder(path, "Name another folder with --work.");
+        if (options.Mode == ServerImportMode.Finish && await AskFollower() is { } answered) return Report(answered);
+        using var folder = new WorkFolder(options.Folder, "Name another folder with --work.");
         await using var client = await DataAccess.Connect(context, ClusterReader.RequestTimeout);
-        using var source = new RedisSource(server, context.Cancelled);
-        var (progress, target) = await Prepare(folder, client, source);
+        using var source = new RedisSource(options.Server, context.Cancelled);
+        var (progress, target) = await new ServerImportSetup(context, options, folder).Prepare(client, source);
         try
         {
-            return Report(await Copy(folder, source, progress, target));
+            var result = await Copy(folder, source, target);
+            if (result.Problem is null) await Complete(folder, progress, source, target, result);
+            return Report(result);
         }
-        catch (Exception problem) when (TransferAbortedException.ReasonOf(problem) is { } reason)
+        catch (Exception problem) when (ReasonOf(problem) is { } reason)
         {
-            if (_request.IsOpen) _request.Answer(new FinishResult(Sent: 0, $"{reason} The process that followed has ended."));
+            _request.Answer(new FinishResult($"{reason} The process that followed has ended."));
             throw new CliException(ExitCode.Unknown, $"the import is not finished. {reason} Run the command again to continue.");
         }
     }
 
-    private static CliException Refused(string reason) => new(ExitCode.Failed, $"{reason} Nothing was written.");
+    private string? ReasonOf(Exception problem) => problem is WriteRefusedException
+        ? $"The disk of {options.Folder} is full."
+        : TransferAbortedException.ReasonOf(problem);
 
-    /// <summary>Returns null if no process follows, or if it ends without a result.</summary>
     private async Task<FinishResult?> AskFollower()
     {
-        if (!WorkFolder.IsInUse(path)) return null;
-        _request.Clear();
-        while (true)
-        {
-            var isRunning = WorkFolder.IsInUse(path);
-            if (_request.Ask() is { } result) return result;
-            if (!isRunning) return null;
-            await Task.Delay(TimeSpan.FromMilliseconds(10), context.Cancelled);
-        }
-    }
-
-    private async Task<(FollowProgress, FollowTarget)> Prepare(WorkFolder folder, KvClient client, RedisSource source)
-    {
-        _request.Clear();
-        var ring = await client.GetRingAsync();
-        var earlier = EarlierProgress(folder, ring);
-        var progress = earlier ?? new FollowProgress($"{ring.Cluster}", ring.Epoch.Generation, ring.Epoch.Number, rules.Mapping);
-        var target = new FollowTarget(client, progress.Mapping, new RingEpoch(progress.Generation, progress.Epoch), Timeout);
         try
         {
-            var databases = source.DatabasesOf(source.ReadLayout());
-            var buckets = progress.Mapping.BucketsOf(databases).Select(name => target.Check(ring, name).Name).ToList();
-            if ((await OwnAccount.ForData(context)).Rights.Role != Role.Admin)
-                throw Refused("An import from a server needs the role admin. Use another account.");
-            if (earlier is null && Asks) await ImportOutput.ConfirmOverwrite(context, buckets, keys: long.MaxValue);
+            return await _request.Ask(new FinishSubject($"{options.Server}", options.NamedMapping), context.Cancelled);
         }
-        catch (Exception problem) when (problem is RedisException or TransferAbortedException)
+        catch (OperationCanceledException)
         {
-            throw Refused(problem.Message);
+            return new FinishResult("It was stopped. The import keeps following, unless it has just reported its end.");
         }
-        if (earlier is not null) return (progress, target);
-        folder.Finish();
-        DeleteShadow(folder);
-        folder.Save(progress);
-        return (progress, target);
     }
 
-    /// <summary>Returns the progress of the import to continue, or null to begin one.</summary>
-    private FollowProgress? EarlierProgress(WorkFolder folder, Ring ring)
+    private async Task<FinishResult> Copy(WorkFolder folder, RedisSource source, FollowTarget target)
     {
-        var saved = folder.Load<FollowProgress>(Restarts ? ResumeMode.Restart : ResumeMode.Resume, "the import");
-        if (saved is null && Mode == ServerImportMode.Finish)
-            throw Refused($"No import of {server} has begun. Give the same URL and --work as with --follow.");
-        if (saved is null || (saved.FinishedAt is not null && Mode == ServerImportMode.Once)) return null;
-        if (saved.FinishedAt is { } time)
-            throw Refused(
-                $"This import was finished at {time:u}, and clients may have written to the cluster since. "
-                + "To overwrite their keys with a new import, use --follow --restart.");
-        if (saved.Cluster != $"{ring.Cluster}")
-            throw Refused($"The import in {path} is for another cluster. Name another folder with --work, or add --restart.");
-        var isSame = WorkFolder.Fingerprint(saved.Mapping) == WorkFolder.Fingerprint(rules.Mapping);
-        var namesNoKeys = rules.Mapping is { Rules: [], Filter: { Buckets: [], Patterns: [] } };
-        if (isSame || (namesNoKeys && Mode == ServerImportMode.Finish)) return saved;
-        throw Refused("The import was begun with another database, --bucket, --match, --into or --map. Use those, or --restart.");
+        using var shadow = new Shadow(options.ShadowFolder);
+        using var line = new ProgressLine();
+        var rules = options.Rules.With(target.Mapping);
+        await using var import = new LiveImport(shadow, folder, source, target, rules, context.Cancelled) { Progress = line };
+        return await Task.Factory.StartNew(
+            () => options.Mode == ServerImportMode.Follow ? Follow(import) : import.Finish(isWanted: static () => true),
+            CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default);
     }
 
-    private async Task<FinishResult> Copy(WorkFolder folder, RedisSource source, FollowProgress progress, FollowTarget target)
-    {
-        FinishResult result;
-        using (var shadow = new Shadow(folder.PathOf("shadow")))
-        using (var line = new ProgressLine())
-        {
-            var chosen = rules.With(progress.Mapping);
-            await using var import = new LiveImport(shadow, folder, source, target, chosen, context.Cancelled)
-            {
-                Progress = line,
-            };
-            result = await Task.Factory.StartNew(
-                () => Drive(import), CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default);
-        }
-        if (result.Problem is not null) return result;
-        var ring = await target.Client.RequireRing(isFresh: true, context.Cancelled);
-        var databases = source.DatabasesOf(source.ReadLayout());
-        foreach (var bucket in progress.Mapping.BucketsOf(databases)) target.Check(ring, bucket);
-        folder.Save(progress with { FinishedAt = DateTimeOffset.UtcNow });
-        if (_request.IsOpen) _request.Answer(result);
-        DeleteShadow(folder);
-        return result;
-    }
-
-    private FinishResult Drive(LiveImport import)
+    private FinishResult Follow(LiveImport import)
     {
         while (true)
         {
-            if (Mode == ServerImportMode.Follow) import.FollowUntil(() => _request.IsOpen);
-            var problem = import.Finish();
-            if (problem is null || Mode != ServerImportMode.Follow) return new FinishResult(import.Sent, problem);
-            _request.Answer(new FinishResult(import.Sent, $"{problem} The import keeps following."));
+            import.FollowUntil(_request.IsOpen);
+            if (_request.Subject() is not { } subject) continue;
+            var result = MismatchOf(subject) is { } mismatch ? new FinishResult(mismatch) : import.Finish(_request.IsOpen);
+            if (result.Problem is null) return result;
+            _request.Answer(new FinishResult($"{result.Problem} The import keeps following."));
         }
     }
 
-    private static void DeleteShadow(WorkFolder folder)
+    private string? MismatchOf(FinishSubject subject)
     {
-        if (Directory.Exists(folder.PathOf("shadow"))) Directory.Delete(folder.PathOf("shadow"), recursive: true);
+        if (subject.Server != $"{options.Server}")
+            return $"The process in this folder follows {options.Server}, and not {subject.Server}.";
+        return subject.Mapping is { } named && named != options.NamedMapping ? ServerImportSetup.OtherKeys : null;
+    }
+
+    private async Task Complete(
+        WorkFolder folder, FollowProgress progress, RedisSource source, FollowTarget target, FinishResult result)
+    {
+        await target.CheckAll(source.DatabasesOf(source.ReadLayout()), context.Cancelled);
+        folder.Save(progress with { FinishedAt = DateTimeOffset.UtcNow });
+        _request.Answer(result);
+        options.DeleteShadow();
     }
 
     private int Report(FinishResult result)
     {
         if (result.Problem is { } problem)
         {
-            var advice = Mode == ServerImportMode.Once ? " or add --follow" : "";
+            var advice = options.Mode == ServerImportMode.Once ? ", or add --follow" : "";
             throw new CliException(ExitCode.Unknown, $"the import is not finished. {problem} Run the command again{advice}.");
         }
         var seconds = Math.Round(_clock.Elapsed.TotalSeconds, 1);
-        var outcome = Json.OutcomeOf(isComplete: true);
-        if (context.WantsJson) Json.Write(new { schema = 1, outcome, sent = result.Sent, seconds });
-        else Console.WriteLine($"finished: the cluster has all writes of {server}, after {seconds:0.0} s");
+        if (context.WantsJson)
+        {
+            Json.Write(new { schema = 1, outcome = Json.OutcomeOf(isComplete: true), refused = result.Skipped, seconds });
+            return ExitCode.Done;
+        }
+        Console.WriteLine($"finished: the cluster has caught up with {options.Server}, after {seconds:0.0} s");
+        if (result.Skipped > 0)
+            Console.WriteLine($"left out: {ProgressLine.Count(result.Skipped, "key")}, refused; kv diff names them");
         return ExitCode.Done;
     }
 }

@@ -21,6 +21,9 @@ internal sealed class ReplayException(string command, string reason) : Exception
 /// </summary>
 internal sealed class CommandReplay(ShardWriter shard, StreamPosition start, FollowRules rules)
 {
+    /// <summary>If the source's clock is further ahead, in milliseconds, its expiries count as writes of clients.</summary>
+    private const long MaxClockDifference = 1000;
+
     /// <summary>No key expires by this time, as on any replica of Redis.</summary>
     private static readonly MajorityTime BeforeAllExpiries = new() { Reached = 0 };
 
@@ -62,7 +65,7 @@ internal sealed class CommandReplay(ShardWriter shard, StreamPosition start, Fol
                 if (AddsLibrary(command)) rules.RefuseLibraries();
                 break;
             default:
-                if (!MayBeExpiry(command)) CountWrite(command);
+                if (!MayBeExpiry(command, now)) CountWrite(command);
                 Write(command, now);
                 break;
         }
@@ -78,6 +81,10 @@ internal sealed class CommandReplay(ShardWriter shard, StreamPosition start, Fol
 
     private static string OptionAt(Invocation command, int index) =>
         index < command.Arguments.Count ? ArgumentParser.Option(command.Arguments[index]) : "";
+
+    /// <summary>Returns 0 if the command lacks the option.</summary>
+    private static int OptionIndex(Invocation command, string option, int first = 1) =>
+        Enumerable.Range(first, command.Arguments.Count).FirstOrDefault(index => OptionAt(command, index) == option);
 
     private static int NumberAt(Invocation command, int index) =>
         index < command.Arguments.Count && ArgumentParser.TryInteger(command.Arguments[index], out var number)
@@ -106,13 +113,17 @@ internal sealed class CommandReplay(ShardWriter shard, StreamPosition start, Fol
         Writes++;
     }
 
-    private bool MayBeExpiry(Invocation command) => command switch
+    private bool MayBeExpiry(Invocation command, long now)
     {
-        { Name: "DEL" or "UNLINK", Arguments: [var key] } => Draft.Values.Find(key, now: 0).ExpiresAt != 0,
-        { Name: "HDEL", Arguments: [var key, var field, ..] } =>
-            Draft.Values.Find(key, now: 0).Members?.Find(field.Span)?.ExpiresAt > 0,
-        _ => false,
-    };
+        var expiresAt = command switch
+        {
+            { Name: "DEL" or "UNLINK", Arguments: [var key] } => Draft.Values.Find(key, now: 0).ExpiresAt,
+            { Name: "HDEL", Arguments: [var key, var field, ..] } =>
+                Draft.Values.Find(key, now: 0).Members?.Find(field.Span)?.ExpiresAt ?? 0,
+            _ => 0,
+        };
+        return expiresAt != 0 && expiresAt <= now + MaxClockDifference;
+    }
 
     private void Write(Invocation command, long now)
     {
@@ -134,13 +145,15 @@ internal sealed class CommandReplay(ShardWriter shard, StreamPosition start, Fol
                 Restore(command);
                 break;
             case "COPY":
-                var option = Enumerable.Range(2, command.Arguments.Count).FirstOrDefault(i => OptionAt(command, i) == "DB");
+                var option = OptionIndex(command, "DB", first: 2);
                 Copy(command, option > 0 ? NumberAt(command, option + 1) : _database, command.Arguments[1]);
                 break;
             case "MOVE":
                 Copy(command, NumberAt(command, 1), command.Arguments[0]);
                 Draft.Delete(command.Arguments[0]);
                 break;
+            case "SORT" when OptionIndex(command, "BY") > 0 && OptionIndex(command, "ALPHA") > 0:
+                throw new ReplayException(command.Name, "with BY and ALPHA, the order of equal weights is not defined");
             case var name when CommandTable.Find(name) is null:
                 PassOver(command);
                 break;

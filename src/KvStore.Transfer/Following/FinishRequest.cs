@@ -1,41 +1,75 @@
 using System.Text.Json;
+using KvStore.Transfer.Loading;
 
 namespace KvStore.Transfer.Following;
 
-/// <param name="Sent">The number of states that the process has sent.</param>
+/// <summary>What the user believes to be finishing.</summary>
+/// <param name="Server">The source's address.</param>
+/// <param name="Mapping">The fingerprint of the keys and their buckets; null if the command line names none.</param>
+internal sealed record FinishSubject(string Server, string? Mapping);
+
 /// <param name="Problem">The reason why the import is not finished, or null.</param>
-internal sealed record FinishResult(long Sent, string? Problem);
+/// <param name="Skipped">The number of keys that were left out.</param>
+internal sealed record FinishResult(string? Problem, long Skipped = 0);
 
-/// <summary>Two files in the work folder, through which one kv asks the one that follows a server to finish.</summary>
-internal sealed class FinishRequest(string folder)
+/// <summary>
+/// The files in the work folder through which one kv asks the one that follows a server to finish. A request counts only while
+/// its process holds a lock, so that a canceled switch does not end the import later.
+/// </summary>
+internal sealed class FinishRequest(string workFolder)
 {
-    private string Request => Path.Combine(folder, "finish");
+    private static readonly TimeSpan LookEvery = TimeSpan.FromMilliseconds(10);
 
-    private string Result => Path.Combine(folder, "finish-result");
+    private readonly string _folder = Path.Combine(workFolder, "finish");
 
-    public bool IsOpen => File.Exists(Request);
+    private string Request => Path.Combine(_folder, "request");
 
-    /// <summary>Removes what an earlier process has left.</summary>
-    public void Clear()
+    private string Result => Path.Combine(_folder, "result");
+
+    /// <summary>Returns the result, or null if no process follows, or if it ends without one.</summary>
+    public async Task<FinishResult?> Ask(FinishSubject subject, CancellationToken cancelled)
     {
-        File.Delete(Request);
+        if (!WorkFolder.IsInUse(workFolder)) return null;
+        using var waiting = new WorkFolder(_folder, "Run the command as the user who runs --follow.");
         File.Delete(Result);
+        Write(Request, subject);
+        while (true)
+        {
+            // The result is written before the request is removed, so in this order an answered request is not made again.
+            var isRunning = WorkFolder.IsInUse(workFolder);
+            var isRemoved = !File.Exists(Request);
+            if (File.Exists(Result)) return Read<FinishResult>(Result);
+            if (!isRunning) return null;
+            if (isRemoved) Write(Request, subject);
+            await Task.Delay(LookEvery, cancelled);
+        }
     }
 
-    /// <summary>Makes the request, unless it is open or answered. Returns the result once there is one.</summary>
-    public FinishResult? Ask()
+    /// <summary>Returns whether a process is waiting for a result, and removes the request of one that has ended.</summary>
+    public bool IsOpen()
     {
-        // The result is written before the request is removed, so in this order an answered request is not made again.
-        var isOpen = IsOpen;
-        if (File.Exists(Result)) return JsonSerializer.Deserialize<FinishResult>(File.ReadAllBytes(Result));
-        if (!isOpen) File.WriteAllBytes(Request, []);
-        return null;
+        if (!File.Exists(Request)) return false;
+        if (WorkFolder.IsInUse(_folder)) return true;
+        File.Delete(Request);
+        return false;
     }
 
+    /// <summary>Returns the subject of the open request, or null.</summary>
+    public FinishSubject? Subject() => IsOpen() ? Read<FinishSubject>(Request) : null;
+
+    /// <summary>Answers the open request, if there is one.</summary>
     public void Answer(FinishResult result)
     {
-        File.WriteAllBytes($"{Result}.next", JsonSerializer.SerializeToUtf8Bytes(result));
-        File.Move($"{Result}.next", Result, overwrite: true);
+        if (!IsOpen()) return;
+        Write(Result, result);
         File.Delete(Request);
+    }
+
+    private static T? Read<T>(string path) => JsonSerializer.Deserialize<T>(File.ReadAllBytes(path));
+
+    private static void Write<T>(string path, T content)
+    {
+        File.WriteAllBytes($"{path}.next", JsonSerializer.SerializeToUtf8Bytes(content));
+        File.Move($"{path}.next", path, overwrite: true);
     }
 }

@@ -18,8 +18,15 @@ internal sealed record FollowTarget(KvClient Client, KeyMapping Mapping, RingEpo
     /// <summary>Returns the bucket of a selected key.</summary>
     public BucketDefinition BucketOf(Ring ring, SourceKey key) => Check(ring, Mapping.BucketOf(key)!.Value);
 
+    /// <summary>Returns the buckets of the keys of these databases, and checks them against the latest ring.</summary>
+    public async Task<List<BucketName>> CheckAll(IEnumerable<int> databases, CancellationToken cancelled)
+    {
+        var ring = await Client.RequireRing(isFresh: true, cancelled);
+        return [.. Mapping.BucketsOf(databases).Select(name => Check(ring, name).Name)];
+    }
+
     /// <exception cref="TransferAbortedException">The bucket would not keep the keys, or may have lost earlier ones.</exception>
-    public BucketDefinition Check(Ring ring, BucketName name)
+    private BucketDefinition Check(Ring ring, BucketName name)
     {
         var bucket = TargetBuckets.ToWrite(ring.Buckets, name);
         if (ring.Buckets.Admits(name, Began)) return bucket;

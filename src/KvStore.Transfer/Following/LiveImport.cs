@@ -19,6 +19,7 @@ internal sealed class LiveImport : IAsyncDisposable
     private readonly Shadow _shadow;
     private readonly RedisSource _source;
     private readonly FollowTarget _target;
+    private readonly FollowRules _rules;
     private readonly Outages _outages;
     private readonly ShardFollowers _followers;
     private readonly ChangeSender _sender;
@@ -35,6 +36,7 @@ internal sealed class LiveImport : IAsyncDisposable
         _shadow = shadow;
         _source = source;
         _target = target;
+        _rules = rules;
         _stop = CancellationTokenSource.CreateLinkedTokenSource(cancelled);
         _outages = new Outages(rules.Remark);
         _followers = new ShardFollowers(shadow, folder, rules, _outages);
@@ -45,9 +47,6 @@ internal sealed class LiveImport : IAsyncDisposable
     }
 
     public required IProgressLine Progress { get; init; }
-
-    /// <inheritdoc cref="ChangeSender.Sent"/>
-    public long Sent => _sender.Sent;
 
     /// <summary>Follows the source until a condition holds.</summary>
     /// <exception cref="TransferAbortedException">The import cannot continue.</exception>
@@ -62,9 +61,28 @@ internal sealed class LiveImport : IAsyncDisposable
     }
 
     /// <summary>Waits until the cluster has all of the source's writes.</summary>
-    /// <returns>Null, or the reason why that is not certain. The import can then still follow.</returns>
+    /// <param name="isWanted">Returns false once the user has canceled it.</param>
+    /// <returns>A result with a problem if that is not certain. The import can then still follow.</returns>
     /// <inheritdoc cref="FollowUntil"/>
-    public string? Finish()
+    public FinishResult Finish(Func<bool> isWanted)
+    {
+        if (SendLastWrites(isWanted) is { } problem) return new FinishResult(problem);
+        var skipped = _shadow.CountSkipped();
+        if (skipped == 0 || _rules.SkipsRefused) return new FinishResult(Problem: null, skipped);
+        return new FinishResult(
+            $"An earlier run has skipped {skipped:N0} of the keys. To do without them, add --skip-refused. "
+            + "To copy them, use --follow --restart.");
+    }
+
+    public async ValueTask DisposeAsync()
+    {
+        await _stop.CancelAsync();
+        _followers.StopAll();
+        await Task.WhenAll(_background).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        _stop.Dispose();
+    }
+
+    private string? SendLastWrites(Func<bool> isWanted)
     {
         _isFinishing = true;
         string? problem = null;
@@ -81,19 +99,15 @@ internal sealed class LiveImport : IAsyncDisposable
             // A write that is still in flight when clients begin to use the cluster could overwrite theirs.
             _followers.StopAll();
             while (!IsAllSent() && !HasFailed()) Pause();
-            return problem ?? WritesSince(writes);
+            return HasFailed() ? problem : WritesSince(writes);
         }
         return problem;
 
-        bool HasFailed() => (problem ??= _outages.LastingFor(_target.Timeout)) is not null;
-    }
-
-    public async ValueTask DisposeAsync()
-    {
-        await _stop.CancelAsync();
-        _followers.StopAll();
-        await Task.WhenAll(_background).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        _stop.Dispose();
+        bool HasFailed()
+        {
+            problem ??= isWanted() ? _outages.LastingFor(_target.Timeout) : "It was canceled.";
+            return problem is not null;
+        }
     }
 
     private static string? WritesSince(Dictionary<ShardFollower, long> counts) =>
@@ -125,7 +139,7 @@ internal sealed class LiveImport : IAsyncDisposable
         var isFirst = _lastLag is null;
         _lastLag = _behindFor.Elapsed;
         _behindFor.Reset();
-        if (isFirst) Progress.Show($"copied: the cluster has the snapshot; {Sent:N0} keys sent");
+        if (isFirst) Progress.Show($"copied: the cluster has the snapshot; {_sender.Sent:N0} keys sent");
         return true;
     }
 
@@ -203,7 +217,7 @@ internal sealed class LiveImport : IAsyncDisposable
 
     private string Describe()
     {
-        var counts = $"{Sent:N0} keys sent, {_shadow.Changes.Last - _shadow.Changes.Done:N0} changes waiting";
+        var counts = $"{_sender.Sent:N0} keys sent, {_shadow.Changes.Last - _shadow.Changes.Done:N0} changes waiting";
         if (_followers.All.Values.FirstOrDefault(static follower => !follower.IsStreaming) is { } starting)
             return $"{starting.Stage}; {counts}";
         if (_lastLag is not { } last) return $"copying: {counts}";

@@ -54,6 +54,15 @@ internal sealed class Shadow : IDisposable
         _shards[shard.Number] = shard;
     }
 
+    /// <summary>Counts the selected keys that the source has, and that are left out.</summary>
+    public long CountSkipped()
+    {
+        using var skipped = Store.NewIterator(new IterateOptions { Prefix = [ShadowKeys.Skips] });
+        var count = 0L;
+        for (skipped.SeekToFirst(); skipped.Valid; skipped.Next()) count++;
+        return count;
+    }
+
     /// <summary>Forgets a shard that has no keys left.</summary>
     public void Remove(int shard)
     {

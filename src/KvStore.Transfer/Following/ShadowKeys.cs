@@ -1,4 +1,5 @@
 using System.Buffers.Binary;
+using KvStore.Core.Binary;
 using KvStore.Core.Identity;
 using KvStore.Transfer.Sources;
 
@@ -7,7 +8,7 @@ namespace KvStore.Transfer.Following;
 /// <summary>The keys in the engine of a <see cref="Shadow"/>. Each begins with a letter for its kind.</summary>
 internal static class ShadowKeys
 {
-    public const byte Shards = (byte)'s', Changes = (byte)'c', Doubts = (byte)'d';
+    public const byte Shards = (byte)'s', Changes = (byte)'c', Doubts = (byte)'d', Skips = (byte)'x';
 
     private const byte Records = (byte)'r', Pages = (byte)'p';
 
@@ -20,6 +21,10 @@ internal static class ShadowKeys
     public static byte[] RecordsOf(int shard, int database) => [.. RecordsOf(shard), .. Number(database)];
 
     public static byte[] Record(int shard, SourceKey key) => [.. RecordsOf(shard, key.Database), .. key.Name.Span];
+
+    /// <summary>The name may be too long for the engine.</summary>
+    public static byte[] Skipped(int shard, SourceKey key) =>
+        [Skips, .. Number(shard), .. Number(key.Database), .. StableHash.Xxh128(key.Name.Span)];
 
     public static SourceKey KeyOfRecord(ReadOnlySpan<byte> record) =>
         new(BinaryPrimitives.ReadInt32BigEndian(record[(1 + sizeof(int))..]), record[RecordPrefixBytes..].ToArray());

@@ -114,8 +114,8 @@ internal sealed class ShardFollowers(Shadow shadow, WorkFolder folder, FollowRul
     private void Remove(ShardState shard)
     {
         var removed = new ShardWriter(shadow, shard, rules);
-        var remaining = _followers.Keys.Sum(number => new ShardWriter(shadow, shadow[number], rules).All().LongCount());
-        rules.CheckForLoss(before: removed.All().LongCount(), remaining);
+        var remaining = _followers.Keys.Sum(number => new ShardWriter(shadow, shadow[number], rules).Selected().LongCount());
+        rules.CheckForLoss(before: removed.Selected().LongCount(), remaining);
         removed.DeleteAll(database: null, static (_, _) => true);
         shadow.Remove(shard.Number);
         outages.End(shard.Number);

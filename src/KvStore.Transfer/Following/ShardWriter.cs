@@ -11,7 +11,7 @@ namespace KvStore.Transfer.Following;
 /// </summary>
 internal sealed class ShardWriter(Shadow shadow, ShardState state, FollowRules rules)
 {
-    private const int BatchBytes = 4 << 20;
+    private const int BatchBytes = 4 << 20, QueuedInBatch = 10_000;
 
     /// <summary>A change with more bytes is sent as a whole key, so that an entry of the queue stays small.</summary>
     private const int MaxPatchBytes = 8 << 20;
@@ -23,6 +23,8 @@ internal sealed class ShardWriter(Shadow shadow, ShardState state, FollowRules r
 
     public bool IsFull => _batch.Bytes >= BatchBytes;
 
+    public bool IsEmpty => !All(database: null).Any();
+
     public ShadowValue Read(SourceKey key) => Database(key.Database).Read(key.Name);
 
     /// <summary>Replaces a key's value, and queues it if it is selected.</summary>
@@ -32,11 +34,13 @@ internal sealed class ShardWriter(Shadow shadow, ShardState state, FollowRules r
         var refusal = source.Refusal ?? (source.Value.Exists ? SourceValue.RefusalOfName(key.Name) : null);
         if (refusal is not null) rules.Refuse(key, refusal);
         var next = new ShadowValue(refusal is null ? source.Value : default, State.Generation, IsRefused: refusal is not null);
+        var isSelected = rules.Mapping.BucketOf(key) is not null;
+        if (next.IsRefused && isSelected) _batch.Put(ShadowKeys.Skipped(State.Number, key), []);
+        else if (stored.IsRefused) _batch.Delete(ShadowKeys.Skipped(State.Number, key));
         if (!Key.TryCreate(key.Name, out var name, out _)) return;
         Database(key.Database).Write(name, stored.Value, next, _batch);
         var isVisible = stored.Value.Exists || next.Value.Exists;
-        if (isVisible && rules.Mapping.BucketOf(key) is not null)
-            _changes.Add(new ChangedKey(key, State.Number, ChangedNames(stored.Value, next.Value)));
+        if (isVisible && isSelected) _changes.Add(new ChangedKey(key, State.Number, ChangedNames(stored.Value, next.Value)));
     }
 
     /// <summary>Records that the current snapshot has a key with its stored value.</summary>
@@ -78,8 +82,22 @@ internal sealed class ShardWriter(Shadow shadow, ShardState state, FollowRules r
         Commit(position: null);
     }
 
-    /// <summary>Enumerates the committed keys.</summary>
-    public IEnumerable<(SourceKey Key, ShadowValue Stored)> All(int? database = null)
+    /// <summary>Queues all selected keys, and has the shard continue from a new snapshot.</summary>
+    public void QueueAll()
+    {
+        Commit(position: null);
+        foreach (var keys in Selected().Chunk(QueuedInBatch))
+        {
+            _changes.AddRange(keys.Select(static key => new ChangedKey(key)));
+            Commit(position: null);
+        }
+    }
+
+    /// <summary>Enumerates the committed keys that are selected.</summary>
+    public IEnumerable<SourceKey> Selected() =>
+        All(database: null).Select(static one => one.Key).Where(key => rules.Mapping.BucketOf(key) is not null);
+
+    private IEnumerable<(SourceKey Key, ShadowValue Stored)> All(int? database)
     {
         var prefix = database is { } only ? ShadowKeys.RecordsOf(State.Number, only) : ShadowKeys.RecordsOf(State.Number);
         using var records = shadow.Store.NewIterator(new IterateOptions { Prefix = prefix, FillCache = false });

@@ -17,19 +17,19 @@ internal sealed class SnapshotLoad(Stream snapshot, ShardWriter shard, FollowRul
     /// <exception cref="TransferAbortedException">It has a refused key, or too few keys.</exception>
     public void Run(StreamPosition position)
     {
-        var storedKeys = shard.All().LongCount();
-        if (storedKeys > 0) rules.CheckForLoss(before: storedKeys, now: Entries(note: static _ => { }).LongCount());
+        var isFirst = shard.IsEmpty;
+        if (!isFirst) rules.CheckForLoss(before: shard.Selected().LongCount(), now: CountSelected());
         shard.BeginSnapshot();
         foreach (var entry in Entries(OnNote))
         {
             var key = new SourceKey(entry.Database, entry.Key);
             var source = SourceValue.Of(entry.Value, entry.ExpiresAt);
-            var stored = storedKeys > 0 ? shard.Read(key) : default;
+            var stored = isFirst ? default : shard.Read(key);
             if (IsUnchanged(stored.Value, source)) shard.Keep(key, stored);
             else shard.Write(key, stored, source);
             if (shard.IsFull) shard.Commit(position: null);
         }
-        if (storedKeys > 0) shard.DeleteAll(database: null, (_, stored) => stored.Generation != shard.State.Generation);
+        if (!isFirst) shard.DeleteAll(database: null, (_, stored) => stored.Generation != shard.State.Generation);
         shard.Commit(position);
     }
 
@@ -37,6 +37,9 @@ internal sealed class SnapshotLoad(Stream snapshot, ShardWriter shard, FollowRul
     private static bool IsUnchanged(KeyValue stored, SourceValue source) =>
         stored is { Exists: true, Type: not ObjectType.Stream }
         && KeyDigest.Of(new SourceValue(stored), now: 0) == KeyDigest.Of(source, now: 0);
+
+    private long CountSelected() => Entries(note: static _ => { })
+        .LongCount(entry => rules.Mapping.BucketOf(new SourceKey(entry.Database, entry.Key)) is not null);
 
     private void OnNote(string note)
     {

@@ -62,7 +62,7 @@ internal sealed class BadRowException(string message) : Exception(message)
     /// <summary>Whether the row is well-formed, and only its key cannot be stored.</summary>
     public bool IsRefusal { get; init; }
 
-    /// <summary>Whether other rows may be misread too, as with a wrong encoding, so that it cannot be skipped.</summary>
+    /// <summary>Whether the row may have swallowed later ones, as an open quote does, so that it cannot be skipped.</summary>
     public bool ConcernsFile { get; init; }
 
     /// <summary>For an error that prevents reading any row, its line.</summary>

@@ -66,7 +66,7 @@ internal static class TextEncodings
     /// <exception cref="BadRowException">The text contains undecodable bytes.</exception>
     public static void Check(string text)
     {
-        if (!IsValid(text)) throw new BadRowException(InvalidBytes) { ConcernsFile = true };
+        if (!IsValid(text)) throw new BadRowException(InvalidBytes);
     }
 
     public static BadRowException Ion() => Unsupported("Amazon Ion", "Export the table in the format DYNAMODB_JSON.");

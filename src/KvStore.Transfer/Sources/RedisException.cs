@@ -16,7 +16,8 @@ internal sealed class RedisException(string message, bool isTemporary) : IOExcep
             "NOPERM" or "ERR" when command == "PSYNC" => " If the server allows no replicas, copy it with kv diff --repair.",
             _ => "",
         };
-        var isTemporary = error.Code is "LOADING" or "BUSY" or "NOMASTERLINK" or "MASTERDOWN" or "CLUSTERDOWN" or "TRYAGAIN";
+        var isTemporary = error.Code is "LOADING" or "BUSY" or "NOMASTERLINK" or "MASTERDOWN" or "CLUSTERDOWN" or "TRYAGAIN"
+            || error.Text.StartsWith("max number of clients", StringComparison.Ordinal);
         var reason = $"{error.Code} {error.Text.TrimEnd('.')}";
 
         // The error for an unknown command repeats its arguments.

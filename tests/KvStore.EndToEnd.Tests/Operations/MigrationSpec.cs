@@ -150,6 +150,57 @@ public sealed partial class MigrationSpec(ThreeNodes nodes) : SharedClusterSpec(
     }
 
     [Fact]
+    public async Task A_finish_for_another_server_or_without_a_waiting_process_does_not_end_the_import()
+    {
+        using var redis = await Migration.StartRedis();
+        using var other = await Migration.StartRedis();
+        using var source = await RespClient.Connect(redis.Port);
+        using var migration = new Migration(Cluster, redis);
+        migration.StartFollowing();
+        await migration.UntilLogged("copied:");
+
+        var mistaken = await Cluster.Kv("import", $"redis://{other.Endpoint}", "--work", migration.Work, "--finish");
+        Assert.True(mistaken.ExitCode == 4 && mistaken.Errors.Contains("and not", StringComparison.Ordinal), $"{mistaken}");
+        migration.Follower.Signal(Posix.SigStop);
+        using (var killed = new ChildProcess([.. Cluster.Command, .. migration.Import, "--finish"], onLine: _ => { }))
+        {
+            var request = Path.Combine(migration.Work, "kvstore-import", "finish", "request");
+            await killed.Until(() => Task.FromResult(File.Exists(request)), "kv asks for the finish");
+        }
+        migration.Follower.Signal(Posix.SigCont);
+        await migration.UntilLogged("following:");
+        await source.Ask("SET", "later", "1");
+
+        await migration.FinishAndCompare();
+    }
+
+    [Fact]
+    public async Task A_restarted_import_deletes_the_keys_that_Redis_has_deleted_meanwhile()
+    {
+        using var redis = await Migration.StartRedis();
+        using var source = await RespClient.Connect(redis.Port);
+        using var migration = new Migration(Cluster, redis);
+        await source.Ask("MSET", "a", "1", "b", "2");
+        migration.StartFollowing();
+        await migration.UntilLogged("copied:");
+        migration.Follower.Dispose();
+        await source.Ask("DEL", "a");
+        await Cluster.Redis(1, "DEL", "b");
+
+        (await migration.Run("--restart")).EnsureSuccess("kv import");
+
+        (await migration.Diff()).EnsureSuccess("kv diff");
+    }
+
+    [Fact]
+    public async Task An_error_does_not_repeat_the_password_in_a_mistyped_URL()
+    {
+        var ended = await Cluster.Kv("import", "redis:/:secret@old:6379");
+
+        Assert.Contains("redis:/***@old", ended.Errors, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task A_collection_that_has_expired_in_the_cluster_is_sent_again_with_its_renewal()
     {
         using var redis = await Migration.StartRedis();

@@ -19,7 +19,9 @@ internal sealed class Migration(RealCluster cluster, string url, params string[]
 
     public ChildProcess Follower => _follower!;
 
-    private string[] Import => ["import", url, "--work", Path.Combine(_folder, "work"), .. options];
+    public string Work => Path.Combine(_folder, "work");
+
+    public string[] Import => ["import", url, "--work", Work, .. options];
 
     /// <summary>Starts a server that sends its snapshots at once, and has a backlog that outlasts a restart of kv.</summary>
     public static Task<RedisServer> StartRedis(params string[] more) =>

@@ -49,6 +49,15 @@ public sealed class BadRecordsSpec
         Assert.StartsWith("line 2", Assert.Single(import.Skipped), StringComparison.Ordinal);
     }
 
+    [Fact]
+    public void A_row_with_invalid_bytes_is_skipped()
+    {
+        var import = new TestImport([.. Utf8($"{GoodLine}\n"), .. "{\"key\":\"k\",\"value\":\""u8, 0xFF, .. "\"}\n"u8], Skipping);
+
+        Assert.Equal(["b=1"], import.Entries().Select(entry => Pairs(entry.Rows)));
+        Assert.Contains("--encoding", Assert.Single(import.Skipped), StringComparison.Ordinal);
+    }
+
     [Theory]
     [InlineData(0)]
     [InlineData(1)]

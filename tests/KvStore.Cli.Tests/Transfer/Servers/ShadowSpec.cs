@@ -54,6 +54,22 @@ public sealed class ShadowSpec
         Assert.Equal("1 2", shadow.Text("hash"));
     }
 
+    [Theory]
+    [InlineData("DEL key", TestShadow.Now, 0)]
+    [InlineData("DEL key", TestShadow.Now + 60_000, 1)]
+    [InlineData("HDEL hash f", TestShadow.Now, 0)]
+    [InlineData("HDEL hash f", TestShadow.Now + 60_000, 1)]
+    public void A_delete_counts_as_the_write_of_a_client_unless_the_expiry_is_due(string delete, long expiresAt, long writes)
+    {
+        using var shadow = new TestShadow();
+        shadow.Commit($"SET key a PXAT {expiresAt}", $"HSETEX hash PXAT {expiresAt} FIELDS 1 f 1");
+        var before = shadow.Writes;
+
+        shadow.Commit(delete);
+
+        Assert.Equal(writes, shadow.Writes - before);
+    }
+
     [Fact]
     public void Only_the_changed_members_of_a_large_collection_are_queued_unless_it_was_replaced()
     {
@@ -148,16 +164,17 @@ public sealed class ShadowSpec
         shadow.Commit($"HSET hash large {oversized}", $"APPEND text {oversized}");
         Assert.Equal(["hash", "text"], shadow.TakeChanges());
         shadow.Commit("HSET hash g 2", "APPEND text 2");
-        Assert.Equal((null, null), (shadow.Text("hash"), shadow.Text("text")));
+        Assert.Equal((null, null, 2), (shadow.Text("hash"), shadow.Text("text"), shadow.Shadow.CountSkipped()));
 
         shadow.Commit("DEL hash", "HSET hash h 3", "SET text 3");
-        Assert.Equal(("3", "3"), (shadow.Text("hash"), shadow.Text("text")));
+        Assert.Equal(("3", "3", 0), (shadow.Text("hash"), shadow.Text("text"), shadow.Shadow.CountSkipped()));
         Assert.Equal(2, shadow.Remarks.Count);
     }
 
     [Theory]
     [InlineData("SWAPDB 0 1")]
     [InlineData("LSET absent 0 a")]
+    [InlineData("SORT users BY name:* ALPHA STORE sorted")]
     public void A_command_that_cannot_be_repeated_is_not_passed_over(string command)
     {
         using var shadow = new TestShadow();

@@ -32,6 +32,10 @@ public sealed class SourceOptionsSpec
     public void A_malformed_URL_is_refused(string url) => Assert.False(RedisAddress.TryParse(url, out _));
 
     [Fact]
+    public void A_server_that_has_too_many_clients_is_tried_again() => Assert.True(
+        RedisException.Of(new RedisAddress("old", 1), "INFO", new("ERR", "max number of clients reached")).IsTemporary);
+
+    [Fact]
     public void A_layout_has_the_primaries_that_serve_or_may_receive_slots()
     {
         const string Nodes = """

@@ -31,6 +31,9 @@ internal sealed class TestShadow : IDisposable
 
     public List<string> Remarks { get; } = [];
 
+    /// <inheritdoc cref="CommandReplay.Writes"/>
+    public long Writes => _replay.Writes;
+
     /// <summary>Runs commands, each of which counts as one byte of the stream.</summary>
     public void Run(params string[] commands)
     {
