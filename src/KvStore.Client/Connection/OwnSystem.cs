@@ -1,4 +1,5 @@
 using Akka.Actor;
+using Akka.Actor.Internal;
 using Akka.Actor.Setup;
 using Akka.Configuration;
 using KvStore.Transport;
@@ -19,11 +20,14 @@ internal static class OwnSystem
     /// <exception cref="ConfigurationException">A certificate or key file cannot be read.</exception>
     public static ActorSystem Create(KvClientOptions options)
     {
-        var setup = ActorSystemSetup.Create(BootstrapSetup.Create().WithConfig(Settings.WithFallback(WithTls(options))));
+        var config = Settings.WithFallback(WithTls(options));
         var loop = EventLoop.IsSupported ? new EventLoop(threads: 1) : null;
         try
         {
-            var system = ActorSystem.Create("kv-client", loop is null ? setup : setup.And(new EventLoopSetup(loop)));
+            // With a setup, ActorSystem.Create also loads App.config, which fails in a trimmed program.
+            var setup = loop is null ? ActorSystemSetup.Empty : ActorSystemSetup.Create(new EventLoopSetup(loop));
+            var system = new ActorSystemImpl("kv-client", config, setup);
+            system.Start();
             _ = system.WhenTerminated.ContinueWith(_ => loop?.Dispose(), TaskScheduler.Default);
             return system;
         }
