@@ -162,7 +162,8 @@ public sealed partial class MigrationSpec(ThreeNodes nodes) : SharedClusterSpec(
         var mistaken = await Cluster.Kv("import", $"redis://{other.Endpoint}", "--work", migration.Work, "--finish");
         Assert.True(mistaken.ExitCode == 4 && mistaken.Errors.Contains("and not", StringComparison.Ordinal), $"{mistaken}");
         migration.Follower.Signal(Posix.SigStop);
-        using (var killed = new ChildProcess([.. Cluster.Command, .. migration.Import, "--finish"], onLine: _ => { }))
+        string[] finish = [.. Cluster.Command, .. migration.Import, "--finish", "--data", Cluster.Folder];
+        using (var killed = new ChildProcess(finish, onLine: _ => { }))
         {
             var request = Path.Combine(migration.Work, "kvstore-import", "finish", "request");
             await killed.Until(() => Task.FromResult(File.Exists(request)), "kv asks for the finish");
