@@ -1,6 +1,6 @@
-using KvStore.Redis.Commands.Streams;
 using KvStore.Transfer;
 using KvStore.Transfer.Following;
+using StreamContent = KvStore.Redis.Commands.Streams.StreamContent;
 
 namespace KvStore.Cli.Transfer.Servers;
 
