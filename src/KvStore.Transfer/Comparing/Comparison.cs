@@ -170,7 +170,7 @@ internal sealed class Comparison(
 
     private BucketDefinition BucketOf(SourceKey key) => TargetBuckets.ToRead(ring.Buckets, mapping.BucketOf(key)!.Value);
 
-    private KeyState StateOf(SourceKey key, SourceValue value) =>
+    private WantedState StateOf(SourceKey key, SourceValue value) =>
         new(TargetBuckets.ToWrite(ring.Buckets, BucketOf(key).Name), Key.Create(key.Name), value.Value);
 
     private bool ReportIfRefused(SourceKey key, string? refusal)

@@ -104,7 +104,7 @@ internal sealed class ChangeSender(Shadow shadow, FollowTarget target, Func<Sour
         var key = changed.Key;
         var value = copies.Count > 1 ? copies.MaxBy(copy => copy.Shard == ownerOf(key)).Value : copies.FirstOrDefault().Value;
         var isPatch = copies is [var only] && only.Shard == changed.Shard && value.Members is { Cells.IsLarge: true };
-        return new Update(new KeyState(bucket, Key.Create(key.Name), value), isPatch ? changed.Names : null);
+        return new Update(new WantedState(bucket, Key.Create(key.Name), value), isPatch ? changed.Names : null);
     }
 
     private void OnFailure(FailedWrite write)
@@ -116,5 +116,5 @@ internal sealed class ChangeSender(Shadow shadow, FollowTarget target, Func<Sour
 
     /// <param name="State">The key's state.</param>
     /// <param name="Names">The members to send, or null for the whole key.</param>
-    private sealed record Update(KeyState State, HashSet<ReadOnlyMemory<byte>>? Names);
+    private sealed record Update(WantedState State, HashSet<ReadOnlyMemory<byte>>? Names);
 }

@@ -89,7 +89,7 @@ internal sealed class ShardFollower : IDisposable
     private void Load(StreamPosition position)
     {
         _isLoading = true;
-        new SnapshotLoad(_snapshot, _shard, _rules, _stop.Token).Run(position);
+        new SnapshotImport(_snapshot, _shard, _rules, _stop.Token).Run(position);
         _snapshot.SetLength(0);
     }
 

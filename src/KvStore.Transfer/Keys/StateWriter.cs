@@ -12,7 +12,7 @@ using KvStore.Transfer.Loading;
 namespace KvStore.Transfer.Keys;
 
 /// <summary>The value that a key is to have; none to delete it.</summary>
-internal sealed record KeyState(BucketDefinition Bucket, Key Key, KeyValue Value);
+internal sealed record WantedState(BucketDefinition Bucket, Key Key, KeyValue Value);
 
 /// <summary>A write that has failed, and may nevertheless take effect later.</summary>
 internal sealed record FailedWrite(BucketName Bucket, IReadOnlyList<Key> Keys, string Problem);
@@ -34,7 +34,7 @@ internal sealed class StateWriter(
 
     public static long BytesOf(KeyValue value) => value.Members?.Bytes ?? value.Bytes.Length;
 
-    public async Task Replace(IReadOnlyList<KeyState> states)
+    public async Task Replace(IReadOnlyList<WantedState> states)
     {
         var now = client.WallMilliseconds;
         var living = states.Where(state => state.Value.At(now).Exists)
@@ -50,7 +50,7 @@ internal sealed class StateWriter(
 
     /// <summary>Writes a collection's expiry and some of its members, and removes those of them that it lacks.</summary>
     /// <returns>False if the key must be replaced, for example because it has expired in the cluster.</returns>
-    public async Task<bool> TryPatch(KeyState state, IEnumerable<ReadOnlyMemory<byte>> names)
+    public async Task<bool> TryPatch(WantedState state, IEnumerable<ReadOnlyMemory<byte>> names)
     {
         var (bucket, key, value) = state;
 
@@ -71,11 +71,11 @@ internal sealed class StateWriter(
         return true;
     }
 
-    private Task ForEach(IEnumerable<KeyState> states, int atOnce, Func<KeyState, Task> write) => Parallel.ForEachAsync(
+    private Task ForEach(IEnumerable<WantedState> states, int atOnce, Func<WantedState, Task> write) => Parallel.ForEachAsync(
         states, new ParallelOptions { MaxDegreeOfParallelism = atOnce, CancellationToken = cancelled },
         async (state, _) => await write(state));
 
-    private IEnumerable<RestoredKey> PartsOf(KeyState state, long now)
+    private IEnumerable<RestoredKey> PartsOf(WantedState state, long now)
     {
         var (bucket, key, value) = state;
         var whole = new RestoredKey(key, [new RestoredValue(value.Bytes, value.ExpiresAt)], _cluster.VersionIn(bucket, now));
@@ -95,7 +95,7 @@ internal sealed class StateWriter(
         await _cluster.WriteBatch(bucket, batch);
     }
 
-    private async Task WriteLarge(KeyState state)
+    private async Task WriteLarge(WantedState state)
     {
         for (var attempt = 1; attempt <= MaxAttempts; attempt++)
         {
@@ -105,7 +105,7 @@ internal sealed class StateWriter(
         throw new TransferAbortedException($"The key {state.Key} keeps changing in the cluster. Stop the clients that write it.");
     }
 
-    private async Task<bool> TryWriteParts(KeyState state, long now)
+    private async Task<bool> TryWriteParts(WantedState state, long now)
     {
         foreach (var part in PartsOf(state, now))
         {
@@ -117,11 +117,11 @@ internal sealed class StateWriter(
         return true;
     }
 
-    private Task Delete(KeyState state) => retries.Until(
+    private Task Delete(WantedState state) => retries.Until(
         () => client.Invoke(new BucketKey(state.Bucket.Name, state.Key), new Invocation("DEL", [state.Key.Memory]), cancelled),
         result => Reported(state, result.Problem));
 
-    private string Reported(KeyState state, string problem)
+    private string Reported(WantedState state, string problem)
     {
         if (problem.Length > 0) onFailure(new FailedWrite(state.Bucket.Name, [state.Key], problem));
         return problem;

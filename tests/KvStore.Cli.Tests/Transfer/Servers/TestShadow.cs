@@ -51,7 +51,7 @@ internal sealed class TestShadow : IDisposable
     public void Load(string records)
     {
         using var file = new MemoryStream([.. "REDIS0012"u8, .. Convert.FromHexString(records), 0xFF, .. new byte[8]]);
-        new SnapshotLoad(file, _shard, _rules, default).Run(new StreamPosition("history", _offset));
+        new SnapshotImport(file, _shard, _rules, default).Run(new StreamPosition("history", _offset));
         Connect();
     }
 

@@ -10,7 +10,7 @@ namespace KvStore.Transfer.Following;
 /// <param name="shard">The shard.</param>
 /// <param name="rules">The user's choices.</param>
 /// <param name="cancelled">Ends the load, and leaves the shard without a position.</param>
-internal sealed class SnapshotLoad(Stream snapshot, ShardWriter shard, FollowRules rules, CancellationToken cancelled)
+internal sealed class SnapshotImport(Stream snapshot, ShardWriter shard, FollowRules rules, CancellationToken cancelled)
 {
     /// <param name="position">The snapshot's place in the stream.</param>
     /// <exception cref="RdbFormatException">The snapshot cannot be read.</exception>
