@@ -27,6 +27,7 @@ internal sealed class ConnectionTurns(AdmissionGate? gate, IWorkQueue queue, Soc
         new("BUSY", "this node is overloaded; nothing was done, try again later or use another node");
 
     private bool _isShort;
+    private volatile bool _wasReset;
 
     /// <summary>Whether the command that was read last counts as a single request, and not as part of a pipeline.</summary>
     public bool IsSingle { get; private set; }
@@ -76,7 +77,16 @@ internal sealed class ConnectionTurns(AdmissionGate? gate, IWorkQueue queue, Soc
 
     public bool IsGone(in RespRequest request) => request.Cancelled.IsCancellationRequested || IsReset();
 
+    /// <summary>Like <see cref="IsGone"/>, from what has been noticed so far, and so without a system call.</summary>
+    public bool IsKnownGone(in RespRequest request) => request.Cancelled.IsCancellationRequested || _wasReset;
+
     public bool IsReset()
+    {
+        if (HasSocketError()) _wasReset = true;
+        return _wasReset;
+    }
+
+    private bool HasSocketError()
     {
         try
         {

@@ -337,6 +337,7 @@ internal sealed class RespPipeline(
         {
             Cost = cost,
             IsSingle = Turns.IsSingle,
+            HasMoreInput = admitted.HasMoreInput,
             MayShareRequest = mayShare,
         };
     }

@@ -59,7 +59,8 @@ internal sealed class PipelineRun(CommandQueue connection, List<QueuedCommand> c
         if (_claim is not null) connection.Latches!.Release(_claim);
 
         // A write that has given up with its connection may have changed nothing, or may still be under way.
-        var mayLeaveGap = commands is [{ Scope.ChangesKeys: true, Request.Cancelled.IsCancellationRequested: true }];
+        var mayLeaveGap = commands is [{ Scope.ChangesKeys: true, Command.OutlivesClient: false } only]
+            && connection.Turns.IsKnownGone(only.Request);
         connection.OnRunPlaced(dropsRest: mayLeaveGap);
     }
 
@@ -184,7 +185,8 @@ internal sealed class PipelineRun(CommandQueue connection, List<QueuedCommand> c
         if (commands is [var only])
         {
             only.Command.Origin?.MayWantLatches = connection.Latches is not null && only.Scope.Reach == Extent.Keys;
-            if (connection.HasWaiting || only.Request.Cancelled.IsCancellationRequested) IgnoreDisconnect();
+            var isFollowed = only.HasMoreInput || connection.HasWaiting;
+            if (isFollowed || only.Request.Cancelled.IsCancellationRequested) IgnoreDisconnect();
             only.Execute();
             return;
         }

@@ -21,6 +21,9 @@ internal sealed class QueuedCommand(PipelinedCommand command, RespCommandInfo in
     /// <summary>Whether it may be admitted ahead of the pipelines that wait.</summary>
     public bool IsSingle { get; init; }
 
+    /// <summary>Whether input has arrived behind it, which may not have been queued yet.</summary>
+    public bool HasMoreInput { get; init; }
+
     /// <summary>Whether it can be sent in one request with other commands on its key.</summary>
     public bool MayShareRequest { get; init; }
 

@@ -49,29 +49,26 @@ public sealed class ReservedRepliesSpec(LargeValueNode node) : IClassFixture<Lar
     }
 
     [Fact]
-    public void A_write_that_waits_for_memory_takes_effect_after_its_client_has_left_if_a_later_one_has()
+    public void A_write_that_waits_for_memory_takes_effect_after_its_client_has_left_if_a_later_one_may_have()
     {
         using var observer = new RespConnection(node.Port);
         observer.Require("SET", "left", Value);
-        var memory = node.Node.RequestMemory;
-        using (RequestMemory.Share full = memory.Open(), overdrawn = memory.Open())
-        {
-            full.Change(memory.Limit / 4 * 3);
-            Assert.True(overdrawn.TryTake(memory.Limit));
-            var connections = node.Services.GetRequiredService<RespConnections>();
-            using var client = new Socket(SocketType.Stream, ProtocolType.Tcp);
-            client.Connect(node.Port);
-            client.Send("GETDEL left\r\nSET behind 1\r\n"u8);
-            Assert.True(SpinWait.SpinUntil(() => memory.Waiting == 1, HangGuard.Timeout));
+        LeaveWhileMemoryIsFull("GETDEL left\r\nSET behind 1\r\n", later: null);
 
-            client.Close(timeout: 0);
-            Assert.True(SpinWait.SpinUntil(() => connections.Count == 1, HangGuard.Timeout));
-        }
+        Assert.False(Exists(observer, "left"));
+    }
 
-        Assert.True(SpinWait.SpinUntil(() => memory.Held == 0, HangGuard.Timeout));
-        observer.Write("MGET", "left", "behind");
-        observer.Flush();
-        observer.Expect("*2\r\n$-1\r\n$1\r\n1\r\n"u8);
+    [Fact]
+    public void A_write_that_gives_up_with_its_client_drops_the_commands_that_arrived_while_it_waited()
+    {
+        using var observer = new RespConnection(node.Port);
+        observer.Require("SET", "kept", Value);
+
+        // The connection reads nothing behind SELECT, so the write is usually the first to notice the reset.
+        LeaveWhileMemoryIsFull("GETDEL kept\r\n", later: "SET dropped 1\r\nSELECT 0\r\n");
+
+        var hasGap = Exists(observer, "kept") && Exists(observer, "dropped");
+        Assert.False(hasGap, "SET has taken effect without the GETDEL before it.");
     }
 
     [Fact]
@@ -108,6 +105,40 @@ public sealed class ReservedRepliesSpec(LargeValueNode node) : IClassFixture<Lar
         client.Require("GETDEL", "a");
         gateway.WriteObserver = null;
         Assert.Equal(requests, sent);
+    }
+
+    /// <summary>Sends commands, and further ones once a reply waits for memory. Then it resets the connection.</summary>
+    private void LeaveWhileMemoryIsFull(string first, string? later)
+    {
+        var memory = node.Node.RequestMemory;
+        var connections = node.Services.GetRequiredService<RespConnections>();
+        using var client = new Socket(SocketType.Stream, ProtocolType.Tcp);
+        client.Connect(node.Port);
+        Assert.True(SpinWait.SpinUntil(() => memory.Held == 0, HangGuard.Timeout));
+        using (RequestMemory.Share full = memory.Open(), overdrawn = memory.Open())
+        {
+            full.Change(memory.Limit / 4 * 3);
+            Assert.True(overdrawn.TryTake(memory.Limit));
+            client.Send(Encoding.ASCII.GetBytes(first));
+            Assert.True(SpinWait.SpinUntil(() => memory.Waiting == 1, HangGuard.Timeout));
+            if (later is not null)
+            {
+                var held = memory.Held;
+                client.Send(Encoding.ASCII.GetBytes(later));
+                Assert.True(SpinWait.SpinUntil(() => memory.Held > held, HangGuard.Timeout));
+            }
+
+            client.Close(timeout: 0);
+            if (later is null) Assert.True(SpinWait.SpinUntil(() => connections.Count == 1, HangGuard.Timeout));
+        }
+
+        Assert.True(SpinWait.SpinUntil(() => connections.Count == 1 && memory.Held == 0, HangGuard.Timeout));
+    }
+
+    private static bool Exists(RespConnection client, string key)
+    {
+        client.Send(RespConnection.Encode("EXISTS", key));
+        return client.Read().Span.SequenceEqual(":1\r\n"u8);
     }
 
     private static void AssertCounter(RespConnection client, int expected)
