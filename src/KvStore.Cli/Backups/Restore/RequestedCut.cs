@@ -12,17 +12,25 @@ internal static class RequestedCut
     {
         if (backup is not null) return ChosenCut.Of(folder.Read(backup));
         var catalog = folder.ReadCatalog();
-        if ((at ?? LatestInLogs(folder, catalog)) is not { } time) return ChosenCut.Of(folder.Read());
+        if (at is null && BackupAfterLogs(folder, catalog) is { } newer) return ChosenCut.Of(newer);
+        if ((at ?? catalog.LastRestorable?.Time.ToLocalTime()) is not { } time) return ChosenCut.Of(folder.Read());
         HttpVerb.Remark($"restoring the state at {TimeText.Describe(time, DateTimeOffset.UtcNow)}");
         return ChosenCut.Of(folder, catalog, time, acceptsRisk);
     }
 
-    /// <summary>Returns the last restorable time, unless a single backup was made after it.</summary>
-    private static DateTimeOffset? LatestInLogs(BackupFolder folder, Catalog catalog)
+    /// <summary>
+    /// Returns the newest backup that follows the last restorable time, or null. Nodes with full disks keep no logs, so it can be
+    /// a base. A base that may lack writes does not replace a time that is certain.
+    /// </summary>
+    private static BackupManifest? BackupAfterLogs(BackupFolder folder, Catalog catalog)
     {
         if (catalog.LastRestorable is not { } last) return null;
-        var isSuperseded = folder.TryRead(folder.Find(null), out var newest, out _)
-            && catalog.Bases.All(one => one.Backup != newest.Name) && newest.Time > last.Time;
-        return isSuperseded ? null : last.Time.ToLocalTime();
+        foreach (var name in folder.Names().AsEnumerable().Reverse())
+        {
+            if (!folder.TryRead(name, out var backup, out _)) continue;
+            if (backup.Time <= last.Time) return null;
+            if (backup.Doubts is [] || catalog.Bases.All(one => one.Backup != name)) return backup;
+        }
+        return null;
     }
 }
