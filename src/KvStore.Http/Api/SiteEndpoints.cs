@@ -38,7 +38,7 @@ internal static class SiteEndpoints
     public static Task<IResult> TurnOff(KvNode node) => RingEndpoints.Do(node, new RingCommands.SetSites([]));
 
     public static SiteSummary[] Describe(KvNode node, DataSafety safety) =>
-        Describe(SiteLoss.Of(node.Ring, node.IsReachable, safety.Problems.Select(problem => problem.Node)));
+        Describe(SiteLoss.Of(node.Ring, node.IsReachable, safety.Problems.Select(problem => problem.Node), safety.FullNodes));
 
     public static SiteSummary[] Describe(ImmutableArray<SiteLoss> losses) =>
         [.. losses.Select((loss, rank) => new SiteSummary(loss.Site, Preferred: rank == 0, loss.Members, Describe(loss)))];

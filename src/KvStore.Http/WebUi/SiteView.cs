@@ -20,10 +20,15 @@ internal sealed class SiteView(KvNode node)
     {
         if (!ring.HasSites) return null;
         var reachable = ring.Members.Select(member => member.Id).Where(node.IsReachable).ToHashSet();
-        var impaired = node.Safety.Problems.Select(problem => problem.Node).ToHashSet();
+        var safety = node.Safety;
+        var impaired = safety.Problems.Select(problem => problem.Node).ToHashSet();
+        var full = safety.FullNodes.ToHashSet();
         if (_last is not { } analysis || !ReferenceEquals(analysis.Ring, ring) || !analysis.Reachable.SetEquals(reachable)
-            || !analysis.Impaired.SetEquals(impaired))
-            _last = analysis = new Analysis(ring, reachable, impaired, SiteLoss.Of(ring, reachable.Contains, impaired));
+            || !analysis.Impaired.SetEquals(impaired) || !analysis.Full.SetEquals(full))
+        {
+            var losses = SiteLoss.Of(ring, reachable.Contains, impaired, full);
+            _last = analysis = new Analysis(ring, reachable, impaired, full, losses);
+        }
         var ordered = analysis.Losses.Select(loss => new ShownSites.Site(
             Name: loss.Site,
             Harmless: loss.IsHarmless,
@@ -34,5 +39,5 @@ internal sealed class SiteView(KvNode node)
     }
 
     private sealed record Analysis(
-        Ring Ring, HashSet<NodeId> Reachable, HashSet<NodeId> Impaired, ImmutableArray<SiteLoss> Losses);
+        Ring Ring, HashSet<NodeId> Reachable, HashSet<NodeId> Impaired, HashSet<NodeId> Full, ImmutableArray<SiteLoss> Losses);
 }

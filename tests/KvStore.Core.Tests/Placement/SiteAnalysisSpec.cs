@@ -31,7 +31,15 @@ public sealed class SiteAnalysisSpec
 
     [Fact]
     public void A_node_that_lacks_data_is_no_second_copy() => Assert.Equal(
-        [false, true, false], SiteLoss.Of(SitedRings.Of("abc"), _ => true, Rings.Node(2)).Select(loss => loss.KeepsData));
+        [false, true, false], SiteLoss.Of(SitedRings.Of("abc"), _ => true, [Rings.Node(2)]).Select(loss => loss.KeepsData));
+
+    [Fact]
+    public void A_node_with_a_full_disk_acknowledges_no_write()
+    {
+        var losses = SiteLoss.Of(SitedRings.Of("abc"), _ => true, impaired: [Rings.Node(2)], full: [Rings.Node(2)]);
+        Assert.Equal([false, true, false], losses.Select(loss => loss.KeepsQuorumWrites));
+        Assert.Equal([false, true, false], losses.Select(loss => loss.KeepsStrongWrites));
+    }
 
     [Fact]
     public void A_bucket_that_needs_every_site_is_named()

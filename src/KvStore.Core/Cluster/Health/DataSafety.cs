@@ -31,6 +31,9 @@ internal sealed record DataSafety(IReadOnlyList<CopyCount> Copies, IReadOnlyList
         (CopyFaults.Incomplete, Incomplete, "is catching up with the other copies", "Wait, or run kv repair."),
     ];
 
+    /// <summary>The members whose disks are full.</summary>
+    public IEnumerable<NodeId> FullNodes => Problems.Where(problem => problem.Kind == DiskFull).Select(problem => problem.Node);
+
     /// <summary>Whether the unreachable members could have acknowledged a write among themselves.</summary>
     public bool HasMissingQuorum { get; init; }
 

@@ -31,10 +31,14 @@ internal sealed record SiteLoss(
     /// <param name="ring">The ring.</param>
     /// <param name="isReachable">Selects the members that are up.</param>
     /// <param name="impaired">The members whose copies are not all intact.</param>
-    public static ImmutableArray<SiteLoss> Of(Ring ring, Func<NodeId, bool> isReachable, params IEnumerable<NodeId> impaired)
+    /// <param name="full">The members whose disks are full. They still vote on the ring.</param>
+    public static ImmutableArray<SiteLoss> Of(
+        Ring ring, Func<NodeId, bool> isReachable, IEnumerable<NodeId>? impaired = null, IEnumerable<NodeId>? full = null)
     {
         var up = ring.Voters().Where(isReachable).ToList();
-        return [.. ring.Sites.Select(site => Of(ring, site, [.. up.Where(node => ring.SiteOf(node) != site)], impaired))];
+        return [.. ring.Sites.Select(site => Of(ring, site, LeftWithout(site), impaired ?? [], full ?? []))];
+
+        HashSet<NodeId> LeftWithout(string site) => [.. up.Where(node => ring.SiteOf(node) != site)];
     }
 
     /// <summary>Returns the loss of each site once a ring's change has ended, with all members reachable.</summary>
@@ -48,16 +52,19 @@ internal sealed record SiteLoss(
         return Of(ring.With(ring.Epoch, staying, owners), _ => true);
     }
 
-    private static SiteLoss Of(Ring ring, string site, HashSet<NodeId> left, IEnumerable<NodeId> impaired)
+    private static SiteLoss Of(
+        Ring ring, string site, HashSet<NodeId> left, IEnumerable<NodeId> impaired, IEnumerable<NodeId> full)
     {
+        var writable = left.Except(full).ToHashSet();
         var stopped = ring.Buckets.Definitions.Where(bucket => !bucket.IsStrong).GroupBy(bucket => bucket.Quorum)
-            .Where(alike => !AcceptsWrites(ring, alike.Key, left)).SelectMany(alike => alike.Select(bucket => bucket.Name));
+            .Where(alike => !AcceptsWrites(ring, alike.Key, writable))
+            .SelectMany(alike => alike.Select(bucket => bucket.Name));
         // Any member may hold a write's second copy, as a primary or as a fallback.
         var keepsData = !SiteRules.SpansSites(ring, ring.Members.Select(member => member.Id).Except(left.Except(impaired)));
         var logs = Quorum.OfMajorities(ring.InForce(Quorum.OfMajorities(ring.Replicas)).N, sloppy: false);
         return new SiteLoss(
             site, ring.Members.Count(member => member.Rack == site), keepsData, [.. stopped],
-            AcceptsWrites(ring, logs, left), left.Count >= ring.Majority);
+            AcceptsWrites(ring, logs, writable), left.Count >= ring.Majority);
     }
 
     /// <summary>Whether the remaining nodes can acknowledge a write in every partition.</summary>
