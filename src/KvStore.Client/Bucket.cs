@@ -1,6 +1,8 @@
 using System.Diagnostics.CodeAnalysis;
+using KvStore.Client.Feeds;
 using KvStore.Client.Requests;
 using KvStore.Client.Typed;
+using KvStore.Core.Changes;
 using KvStore.Core.Identity;
 using KvStore.Core.Placement;
 using KvStore.Redis.Commands;
@@ -199,6 +201,23 @@ public sealed class Bucket<T> : IBucket<T>
     public IAsyncEnumerable<KeyChange> WatchPrefixAsync(string prefix = "", CancellationToken cancellationToken = default) =>
         _client.WatchPrefixAsync(BytesOf(prefix), _keys.Name, cancellationToken);
 
+    /// <inheritdoc/>
+    public IAsyncEnumerable<FeedBatch<T>> ReadChangesAsync(string reader, CancellationToken cancellationToken = default)
+    {
+        ArgumentNullException.ThrowIfNull(reader);
+        return ReadChangesAsync(new FeedOptions { Reader = reader }, cancellationToken);
+    }
+
+    /// <inheritdoc/>
+    public IAsyncEnumerable<FeedBatch<T>> ReadChangesAsync(FeedOptions options, CancellationToken cancellationToken = default)
+    {
+        ArgumentNullException.ThrowIfNull(options);
+        if (options.Reader is { } name && FeedRequest.ProblemOfReader(name) is { } problem)
+            throw new ArgumentException($"{problem} Nothing was sent.", nameof(options));
+        var feed = new TypedFeed<T>(_client, _keys.Name, _values, options);
+        return new ContextFreeEnumerable<FeedBatch<T>>(feed.Batches(cancellationToken));
+    }
+
     /// <summary>Leaves out the keys that hold collections, which a listing finds too.</summary>
     private async Task<IReadOnlyDictionary<string, T>> ValuesOf(IReadOnlyList<string> listed, CancellationToken cancelled)
     {
@@ -206,7 +225,7 @@ public sealed class Bucket<T> : IBucket<T>
         var reads = await Task.WhenAll(listed.Select(ReadUnlessCollection));
         return listed.Zip(reads)
             .Where(pair => pair.Second is { State.Exists: true })
-            .ToDictionary(pair => pair.First, pair => _values.ValueOf(KeyOf(pair.First), pair.Second!)!);
+            .ToDictionary(pair => pair.First, pair => _values.ValueOf(KeyOf(pair.First), pair.Second!.Siblings)!);
 
         async Task<StoredValues?> ReadUnlessCollection(string key)
         {

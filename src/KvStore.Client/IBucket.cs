@@ -137,4 +137,18 @@ public interface IBucket<T>
     /// <summary>Like <see cref="WatchAsync"/>, for all keys that begin with a prefix.</summary>
     IAsyncEnumerable<KeyChange> WatchPrefixAsync(string prefix = "", CancellationToken cancellationToken = default) =>
         throw NotImplementedMember.Of(this);
+
+    /// <summary>
+    /// Reads the bucket's change feed until the enumeration is canceled. It reports the latest state of each changed key at least
+    /// once. A new reader first gets all keys. While the cluster cannot answer, the enumeration waits.
+    /// </summary>
+    /// <param name="reader">The name under which <see cref="FeedBatch{T}.CommitAsync"/> stores the position.</param>
+    /// <param name="cancellationToken">Ends the enumeration.</param>
+    /// <exception cref="KvException">The bucket has no change feed, or the account may not read all its keys.</exception>
+    IAsyncEnumerable<FeedBatch<T>> ReadChangesAsync(string reader, CancellationToken cancellationToken = default) =>
+        ReadChangesAsync(new FeedOptions { Reader = reader }, cancellationToken);
+
+    /// <summary>Like <see cref="ReadChangesAsync(string, CancellationToken)"/>, with a choice of where to begin.</summary>
+    IAsyncEnumerable<FeedBatch<T>> ReadChangesAsync(FeedOptions options, CancellationToken cancellationToken = default) =>
+        throw NotImplementedMember.Of(this);
 }

@@ -87,6 +87,24 @@ public sealed partial class KvClient
         BucketName name, bool enabled, CancellationToken cancellationToken = default) =>
         CallerContext.Without(() => Alter(name, change => change with { SplitBrainProtection = enabled }, cancellationToken));
 
+    /// <summary>
+    /// Turns a bucket's change feed on or off, or changes its limits. It writes back the quorum and time to live that it has
+    /// read, so do not alter them meanwhile.
+    /// </summary>
+    /// <param name="name">The bucket's name.</param>
+    /// <param name="retention">How long the nodes keep changes: 1 minute to 366 days. Zero turns the feed off.</param>
+    /// <param name="maxBytes">The most that one node keeps; null for the present limit, which is at first 1 GiB.</param>
+    /// <param name="cancellationToken">Cancels the wait. The change may still be made.</param>
+    /// <exception cref="AskTimeoutException">No node replied with the bucket's settings. Nothing was changed.</exception>
+    public Task<BucketResult> SetChangeFeedAsync(
+        BucketName name, TimeSpan retention, long? maxBytes = null, CancellationToken cancellationToken = default)
+    {
+        ArgumentOutOfRangeException.ThrowIfLessThan(retention, TimeSpan.Zero);
+        ArgumentOutOfRangeException.ThrowIfNegative(maxBytes ?? 0, nameof(maxBytes));
+        return CallerContext.Without(
+            () => Alter(name, change => change with { Feed = new FeedEdit(retention, maxBytes) }, cancellationToken));
+    }
+
     /// <summary>Deletes all keys of a bucket at one ring epoch. Later writes are kept.</summary>
     /// <param name="name">The bucket's name.</param>
     /// <param name="cancellationToken">Cancels the wait. The change may still be made.</param>

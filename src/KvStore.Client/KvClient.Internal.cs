@@ -30,6 +30,10 @@ public sealed partial class KvClient
 
     internal Task<CommandOutcome> Send(CommandCall call, CancellationToken cancelled) => Ask<CommandOutcome>(call, cancelled);
 
+    /// <summary>For a call that waits for something to happen, so that its duration belongs in no metric or trace.</summary>
+    internal Task<CommandOutcome> SendUnobserved(CommandCall call, CancellationToken cancelled) =>
+        Ask<CommandOutcome>(call, call.Timeout, cancelled);
+
     /// <summary>
     /// Runs a request on sorted rows, which must be safe to repeat. Its reply is in <see cref="CommandOutcome.Raw"/>.
     /// </summary>

@@ -35,6 +35,7 @@ internal static class DataKeys
     private const byte PeerArea = 0x04;
     private const byte StartArea = 0x0C;
     private const byte HintArea = 0x10;
+    private const byte ChangeArea = 0x18;
     private const byte JournalArea = 0x20;
     private const byte MetaArea = 0x00;
     private const byte TreeArea = 0x01;
@@ -165,6 +166,9 @@ internal static class DataKeys
         hint = new HintId(NodeId.Read(key[2..]), new PartitionId(partition), name);
         return true;
     }
+
+    /// <summary>The prefix of all <see cref="ChangeRecord"/> keys.</summary>
+    public static byte[] ChangeLists() => [NodeSpace, ChangeArea];
 
     /// <summary>The prefix of the Akka.Persistence journal and snapshots. The plugins define the rest of their keys.</summary>
     public static byte[] Journal() => [NodeSpace, JournalArea];

@@ -11,6 +11,8 @@ internal sealed record LostRange(byte[] First, byte[] Last)
 
     public bool ReachesNodeRecords => Overlaps([], DataKeys.Hints());
 
+    public bool ReachesChangeLists => Overlaps(DataKeys.ChangeLists(), DataKeys.Journal());
+
     public bool ReachesJournal => Overlaps(DataKeys.Journal(), DataKeys.Meta(default));
 
     /// <summary>Reads a record. One that is invalid stands for all keys.</summary>

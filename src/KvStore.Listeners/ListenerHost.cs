@@ -191,6 +191,8 @@ internal sealed class ListenerHost(KvNode node, ListenerSettings listeners, TlsS
         JournalEndpoints.Map(app, app.Services.GetRequiredService<KeySpaces>());
         RingEndpoints.Map(app, node);
         BucketEndpoints.Map(app, node);
+        var memory = app.Services.GetRequiredService<KeySpaces>().Gateway.Memory;
+        new ChangeEndpoints(node.Feeds, memory, app.Lifetime.ApplicationStopping).Map(app);
         CheckpointEndpoints.Map(app, node.OpenCheckpoints(new GuardedTime(failures)), node.Disk.Pace);
         StatusEndpoints.Map(app, node, Address, PublicRemotingAddress);
         ValueEndpoints.Map(app, app.Services.GetRequiredService<KeySpaces>());

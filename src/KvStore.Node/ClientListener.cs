@@ -5,7 +5,7 @@ using KvStore.Node.Actors;
 using KvStore.Node.Calls;
 using KvStore.Node.Clients;
 using KvStore.Node.Clocks;
-using KvStore.Node.Coordinator;
+using KvStore.Node.Feeds;
 using KvStore.Node.Membership;
 using KvStore.Node.Overload;
 using KvStore.Node.TableApi;
@@ -32,20 +32,23 @@ internal static class ClientListener
     /// </summary>
     private static readonly TimeSpan DrainTime = TimeSpan.FromSeconds(5);
 
-    public static void Open(ActorSystem system, Coordinators coordinators, ITableService tableService, NodeContext node)
+    public static void Open(ActorSystem system, NodeSupervisorActor.Started parts, NodeContext node)
     {
+        var coordinators = parts.Coordinators;
         var coordinator = coordinators.Actors[0];
         var cluster = node.Ring.Value!.Cluster;
         var connections = SystemRuntime.Of(system).Connections;
         var failures = PortFailures.Get(system);
         var sender = ClientSender.Of(system, coordinators.Address, node.Admission, node.RequestMemory);
         var ports = node.Requests.Ports;
+        var tableService = new TableService(parts.Tables, waitsForIndexes: false);
         var tables = new ClientTables(tableService, sender, node.Admission, node.Accounts.Audit);
-        var admission = node.Clients = new ClientLogins(node.Accounts, coordinator, NewQueue, tables, ports, node.Settings);
+        var operations = new ClientFeeds(parts.Feeds, sender, tables);
+        var admission = node.Clients = new ClientLogins(node.Accounts, coordinator, NewQueue, operations, ports, node.Settings);
         ExpireUnanswered(system, ports);
         var clock = NodeClock.Get(system);
         InProcessNode.Of(system).Clock = () => clock.Now;
-        ServeOwnClient(system, node, new ClientSession(NewQueue(), tables, ports, guard: null));
+        ServeOwnClient(system, node, new ClientSession(NewQueue(), operations, ports, guard: null));
         if (connections is null && !system.Settings.HasCluster) return;
         var stopped = coordinator.WatchAsync();
         var text = new TextRequests(system) { Denials = ports.ClientKeys };

@@ -14,6 +14,7 @@ using KvStore.Node.Clocks;
 using KvStore.Node.Coordinator;
 using KvStore.Node.Decisions;
 using KvStore.Node.Disk;
+using KvStore.Node.Feeds;
 using KvStore.Node.Gossip;
 using KvStore.Node.Handoff;
 using KvStore.Node.Health;
@@ -32,6 +33,7 @@ using KvStore.Node.RingOwner;
 using KvStore.Node.Sending;
 using KvStore.Node.Settings;
 using KvStore.Node.SizeLimits;
+using KvStore.Node.Tables;
 using KvStore.Node.Transactions;
 using KvStore.Storage;
 using static KvStore.Node.NodeSupervisorActor;
@@ -122,7 +124,8 @@ internal sealed class NodeComponents
             Logs = context.Logs,
         };
         StartLogs(context, moves, images);
-        StartRepairs(new RepairContext(_node, replicas, context.Logs.Parent, _ringOwner));
+        StartRepairs(new RepairContext(_node, replicas, context.Logs.Parent, _ringOwner) { Storage = Storage });
+        var changeLists = Dispatcher.ChangeLists = StartPart(ChangeListsActor.Props(Disk, _node.Ring, Storage), "changes");
         var handoff = StartPart(HandoffActor.Props(moves), "handoff");
         StartPart(CleanupActor.Props(moves), "leftovers");
         StartClusterParts(antiEntropy);
@@ -134,11 +137,16 @@ internal sealed class NodeComponents
         Dispatcher.Coordinator = coordinator;
         Dispatcher.Handoff = handoff;
         Limits = new LimitActors(new LimitContext(_node, context, Storage, coordinator), _supervisor);
+        var sender = RequestSender.OfNode(_supervisor.System, () => coordinator, _node.Admission);
+
+        // The calls on tables have the sessions from the process's number on, one for each partition.
+        var feedRequests = new FeedRequests(context, sender, changeLists, session: identity.Process - 1);
         Started = new Started(coordinators, _ringOwner, handoff, hints, antiEntropy, replicas)
         {
             Logs = context.Logs,
             Latches = context.Latches,
-            Tables = new(context, RequestSender.OfNode(_supervisor.System, () => coordinator, _node.Admission), identity.Process),
+            Tables = new TableSender(context, sender, identity.Process),
+            Feeds = new ChangeFeeds(feedRequests),
         };
     }
 

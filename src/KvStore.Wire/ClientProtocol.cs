@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using KvStore.Core.Buckets;
 using KvStore.Core.Calls;
 using KvStore.Core.Causality;
@@ -79,6 +80,9 @@ internal static class ClientProtocol
 
         /// <summary>Whether the read does not count as a use of the key. Only a node's ports set it; it is not sent.</summary>
         public bool IsInspection { get; init; }
+
+        /// <summary>The primaries whose copies the result must include. Only a change feed sets it; it is not sent.</summary>
+        public ImmutableArray<NodeId>? Includes { get; init; }
 
         /// <summary>Whether the reply may lack a string's value. Only a node's ports set it; it is not sent.</summary>
         public bool IgnoresValue { get; init; }

@@ -25,6 +25,7 @@ internal static class WireCodec
         .. NodeFormats.All, .. BatchFormats.All, .. CountFormats.All, .. ReportFormats.All, .. CellFormats.All,
         .. HealthFormats.All, .. LeaderFormats.All, .. LogFormats.All, .. FormationFormats.All,
         .. PubSubFormats.All, .. EntryFormats.All, .. ImageFormats.All, .. PauseFormats.All, .. LatchFormats.All,
+        .. ChangeListFormats.All,
     ];
 
     private static readonly FrozenDictionary<Type, MessageFormat> ByType = All.ToFrozenDictionary(format => format.Type);

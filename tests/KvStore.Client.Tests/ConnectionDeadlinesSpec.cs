@@ -42,7 +42,7 @@ public sealed class ConnectionDeadlinesSpec : TestKit, IAsyncLifetime
             var work = ThreadPoolQueue.Instance;
             var gate = new AdmissionGate(_nodes.Scheduler, TimeSpan.FromMinutes(1), ceiling: 0);
             var sender = ClientSender.Of(_nodes, coordinator, gate, RequestMemory.Unlimited());
-            var session = new ClientSession(new ClientQueue(sender, gate, work), tables: null!, new(), null);
+            var session = new ClientSession(new ClientQueue(sender, gate, work), operations: null!, new(), null);
             SocketTransport.Of(_nodes)!.Connections.Answer(
                 ClientHandshake.For(Rings.Cluster, node), 1 << 20, connection => _ = new ClientConnection(
                     connection, session, static _ => true, _nodes.Scheduler, static () => default,

@@ -24,7 +24,7 @@ public sealed partial class LayeringSpec
             "KvStore.Redis.Commands", "KvStore.Storage", "KvStore.Transport", "KvStore.Upgrade", "KvStore.Wire",
         ],
         ["KvStore.Client"] = ["KvStore.Redis.Commands", "KvStore.Transport", "KvStore.Wire"],
-        ["KvStore.Http.Contracts"] = ["KvStore.Backups"],
+        ["KvStore.Http.Contracts"] = ["KvStore.Backups", "KvStore.Redis.Commands"],
         ["KvStore.Ports"] = ["KvStore.Http.Contracts", "KvStore.Node", "KvStore.Redis.Commands"],
         ["KvStore.Redis.Server"] = ["KvStore.Ports"],
         ["KvStore.DynamoDb.Server"] = ["KvStore.DynamoDb.Tables", "KvStore.Ports"],

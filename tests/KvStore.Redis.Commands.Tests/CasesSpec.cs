@@ -167,8 +167,8 @@ public sealed class CasesSpec
         [
             "BLMOVE", "BLMPOP", "BLPOP", "BRPOP", "BRPOPLPUSH", "BZMPOP", "BZPOPMAX", "BZPOPMIN", "DUMP", "EVAL", "EVAL_RO",
             "FCALL", "FCALL_RO", "KV.AS", "KV.CONTENT", "KV.EXPECTLIST", "KV.EXPECTNEXT", "KV.EXPORT", "KV.EXPORTID",
-            "KV.FETCH", "KV.HNEXTTTL", "KV.MARK", "KV.MEMBERS", "KV.NEXT", "KV.PATCH", "KV.PIECE", "KV.READS", "KV.SEQUENCE",
-            "KV.STAGE", "KV.XLASTID", "MEMORY", "MOVE",
+            "KV.EXPORTNAMED", "KV.FETCH", "KV.HNEXTTTL", "KV.MARK", "KV.MEMBERS", "KV.NEXT", "KV.PATCH", "KV.PIECE", "KV.READS",
+            "KV.SEQUENCE", "KV.STAGE", "KV.XLASTID", "MEMORY", "MOVE",
         ],
         CommandTable.All.Select(command => command.Name).Where(name => !Cases.Contains($"| {name} k", StringComparison.Ordinal))
             .Except(GeneratedArrayCommands.Forms.SelectMany(form => form.Split(' ')[0].Split('|')))

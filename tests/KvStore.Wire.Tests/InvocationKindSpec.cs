@@ -15,7 +15,8 @@ public sealed class InvocationKindSpec
     [InlineData("56", nameof(InvocationKind.Spanning))]
     [InlineData("57", nameof(InvocationKind.Evict))]
     [InlineData("58", nameof(InvocationKind.Table))]
-    [InlineData("59", nameof(InvocationKind.Unknown))]
+    [InlineData("59", nameof(InvocationKind.Feed))]
+    [InlineData("5a", nameof(InvocationKind.Unknown))]
     [InlineData("", nameof(InvocationKind.Unknown))]
     public void The_first_byte_gives_the_kind(string hex, string kind) =>
         Assert.Equal(kind, new ClientProtocol.RunCommand(default, default, Convert.FromHexString(hex), default).Kind.ToString());

@@ -3,6 +3,7 @@ using KvStore.Core.Buckets;
 using KvStore.Core.Calls;
 using KvStore.Core.Causality;
 using KvStore.Core.Cells;
+using KvStore.Core.Changes;
 using KvStore.Core.Clocks;
 using KvStore.Core.Coordination;
 using KvStore.Core.Counting;
@@ -410,6 +411,11 @@ internal static class WireSamples
             ("leader-declined", new LeaderProtocol.LeaderFound(Partition, A, A, new ElectionResult(Candidacy.Declined))),
             ("pause-writes", new PauseProtocol.PauseWrites(Request, PauseProtocol.Step.Extend, Key.Bucket, [A, B], Data)),
             ("pause-checked", new PauseProtocol.PauseChecked(IsIntact: true)),
+            ("list-changes", new ChangeListProtocol.ListChanges(Key.Bucket, Epoch, new RecordNumber(2, 300), Through: null)),
+            ("changes-listed", new ChangeListProtocol.ChangesListed(
+                new ListPage(
+                    new ChangeEntry(Key.Key, 7, [Data]).Encode(), new RecordNumber(2, 301), HasGap: true, IsAtEnd: false))),
+            ("changes-not-listed", new ChangeListProtocol.ChangesListed(Page: null)),
             ("latch-update",
                 new LatchProtocol.LatchUpdate(A, [7], [300], [new(301, [new(4), new(uint.MaxValue)])], NeedsReply: true)),
             ("request-pre-vote", new LeaderProtocol.RequestPreVote(Partition, 300)),

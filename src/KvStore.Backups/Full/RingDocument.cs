@@ -85,6 +85,9 @@ internal sealed record RingDocument(
         [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
         public bool? SplitBrainProtection { get; init; }
 
+        [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+        public FeedSettings? Feed { get; init; }
+
         public static Bucket From(BucketDefinition bucket) => new(
             bucket.Name, bucket.CreatedAt, bucket.Policy, bucket.Placement, bucket.Quorum.N, bucket.Quorum.R, bucket.Quorum.W,
             bucket.Quorum.PR, bucket.Quorum.PW, bucket.Quorum.DW, bucket.Quorum.Sloppy,
@@ -94,6 +97,7 @@ internal sealed record RingDocument(
             WhenFull = bucket.WhenFull,
             EvictBy = bucket.EvictBy,
             SplitBrainProtection = bucket.SplitBrainProtection,
+            Feed = bucket.Feed,
         };
 
         public BucketDefinition ToDefinition(int clusterVersion) =>
@@ -106,6 +110,7 @@ internal sealed record RingDocument(
                 WhenFull = WhenFull,
                 EvictBy = EvictBy,
                 SplitBrainProtection = SplitBrainProtection ?? ClusterVersion.IsServed(clusterVersion),
+                Feed = Feed,
             };
     }
 }

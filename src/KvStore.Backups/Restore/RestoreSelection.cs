@@ -62,7 +62,9 @@ internal sealed record RestoreSelection(IReadOnlyList<BucketName> Buckets, IRead
 
     public IReadOnlyList<BucketDefinition> BucketsOf(Ring ring)
     {
-        var all = ring.Buckets.Definitions.RemoveAll(bucket => bucket.Name == RestoreBucket.Name);
+        // A position in a change feed means nothing to another cluster, and would take a reader back in this one.
+        var all = ring.Buckets.Definitions.RemoveAll(
+            bucket => bucket.Name == RestoreBucket.Name || bucket.Name == ReaderBucket.Name);
         if (IsWhole) return [.. all.Concat(ring.Buckets.Implicit).Where(IsInScope)];
         return [.. Buckets.Distinct().Order().Select(Find)];
 

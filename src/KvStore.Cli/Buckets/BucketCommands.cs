@@ -19,7 +19,7 @@ internal static class BucketCommands
     {
         HttpVerb.Create("list", "List the buckets.", List),
         Put("create", "Create a bucket. Its N and its policy cannot be changed later.", mustExist: false),
-        Put("change", "Change the quorums, TTL, size limit or split-brain protection of a bucket.", mustExist: true),
+        Put("change", "Change the quorums, TTL, size limit, change feed or other settings of a bucket.", mustExist: true),
         Empty(),
         Drop(),
     };
@@ -28,12 +28,13 @@ internal static class BucketCommands
     {
         var table = new TextTable(
             "bucket", "policy", "n", "r", "w", "pr", "pw", "dw", "sloppy", "ttl s", "created", "placement", "keys", "bytes",
-            "items", "events", "snapshots", "max bytes", "when full", "split-brain protection", "evict by");
+            "items", "events", "snapshots", "max bytes", "when full", "split-brain protection", "evict by", "changes s");
         foreach (var bucket in answer.Buckets)
             table.AddValues(
                 bucket.Name, bucket.Policy, bucket.N, bucket.R, bucket.W, bucket.Pr, bucket.Pw, bucket.Dw, bucket.Sloppy,
                 bucket.TtlSeconds, bucket.Created, bucket.Placement, bucket.Keys, bucket.Bytes, bucket.Items, bucket.Events,
-                bucket.Snapshots, bucket.MaxBytes, bucket.WhenFull, bucket.SplitBrainProtection, bucket.EvictBy);
+                bucket.Snapshots, bucket.MaxBytes, bucket.WhenFull, bucket.SplitBrainProtection, bucket.EvictBy,
+                bucket.ChangesSeconds);
         table.Write(Console.Out);
     });
 
@@ -59,9 +60,14 @@ internal static class BucketCommands
         {
             Description = "whether conditional writes, pops and scripts need a majority: true (the default) or false",
         };
+        var changes = new Option<string?>("--changes") { Description = "how long to keep a change feed, such as 7d. 0: no feed" };
+        var changesBytes = new Option<string?>("--changes-bytes")
+        {
+            Description = "the most that one node keeps of the feed (default: 1GiB)",
+        };
         Symbol[] symbols = mustExist
-            ? [name, .. numbers.Skip(1), ttl, sloppy, maxBytes, whenFull, evictBy, protection]
-            : [name, .. numbers, ttl, sloppy, policy, placement, maxBytes, whenFull, evictBy, protection];
+            ? [name, .. numbers.Skip(1), ttl, sloppy, maxBytes, whenFull, evictBy, protection, changes, changesBytes]
+            : [name, .. numbers, ttl, sloppy, policy, placement, maxBytes, whenFull, evictBy, protection, changes, changesBytes];
         return HttpVerb.Create(verb, description, async context =>
         {
             var parsed = context.Parsed;
@@ -81,6 +87,8 @@ internal static class BucketCommands
             if (parsed.GetValue(evictBy) is { } order) query = query.Append($"evict_by={Uri.EscapeDataString(order)}");
             if (parsed.GetValue(protection) is { } isProtected)
                 query = query.Append($"split_brain_protection={(isProtected ? "true" : "false")}");
+            if (parsed.GetValue(changes) is { } time) query = query.Append($"changes={Uri.EscapeDataString(time)}");
+            if (parsed.GetValue(changesBytes) is { } kept) query = query.Append($"changes_bytes={Uri.EscapeDataString(kept)}");
             return await Put(context, parsed.GetValue(name)!, string.Join('&', query), mustExist);
         }, symbols);
     }

@@ -38,7 +38,8 @@ internal static class AllCommands
         Command[] others =
         [
             .. RingSubcommands.Create(), .. MembershipCommands.Create(), TransfersCommand.Create(), .. WhereCommands.Create(),
-            .. DataCommands.Create(), KeysCommand.Create(), WatchCommand.Create(), JournalCommands.Create(),
+            .. DataCommands.Create(), KeysCommand.Create(), WatchCommand.Create(), ChangesCommand.Create(),
+            JournalCommands.Create(),
             BackupCommand.Create(), RestoreCommand.Create(), ExportCommand.Create(), ImportCommand.Create(),
             DiffCommand.Create(), UpgradeCommand.Create(), BucketCommands.Create(), .. HealingCommands.Create(),
             CompactCommand.Create(), ConsoleCommand.Create(), .. InspectionCommands.Create(), RecoverCommand.Create(),

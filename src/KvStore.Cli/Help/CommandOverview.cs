@@ -10,7 +10,7 @@ internal static class CommandOverview
     private static readonly (string Title, string[] Commands)[] Groups =
     [
         ("Run a cluster or a node", ["demo", "up", "down", "play", "node"]),
-        ("Read and write data", ["put", "get", "delete", "increment", "keys", "watch", "bucket", "journal"]),
+        ("Read and write data", ["put", "get", "delete", "increment", "keys", "watch", "changes", "bucket", "journal"]),
         ("Monitor", ["status", "logs", "stats", "ring", "locate", "explain", "hints", "anti-entropy", "console"]),
         ("Add and remove nodes",
             ["membership", "sites", "join", "leave", "remove", "replace", "plan", "commit", "transfers", "cancel", "clear"]),

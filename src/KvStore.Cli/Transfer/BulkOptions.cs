@@ -30,6 +30,12 @@ internal sealed class BulkOptions(string usualFormat)
 
     public static CliException Wrong(string rule) => new(ExitCode.Usage, $"{rule} Nothing was done.");
 
+    public static void RefuseGiven(ParseResult parsed, IEnumerable<Option> options, string rule)
+    {
+        if (options.FirstOrDefault(option => parsed.GetResult(option) is { Implicit: false }) is { } given)
+            throw Wrong($"{given.Name} {rule}.");
+    }
+
     public static BucketName BucketOf(string text) =>
         BucketName.TryCreate(text, out var name, out var wrong) ? name : throw Wrong(wrong);
 

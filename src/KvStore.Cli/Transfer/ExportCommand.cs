@@ -1,10 +1,12 @@
 using System.CommandLine;
 using System.Diagnostics;
 using KvStore.Cli.Commands;
+using KvStore.Cli.Keys;
 using KvStore.Cli.Nodes;
 using KvStore.Cli.Output;
 using KvStore.Core.Accounts;
 using KvStore.Core.Buckets;
+using KvStore.Core.Changes;
 using KvStore.Core.Identity;
 using KvStore.Transfer;
 using KvStore.Transfer.Formats;
@@ -14,18 +16,18 @@ using KvStore.Transfer.Sources;
 
 namespace KvStore.Cli.Transfer;
 
-/// <summary>kv export: the keys of a running cluster, as JSON lines, CSV or a Redis RDB file, or its tables.</summary>
+/// <summary>kv export: the keys of a running cluster, as JSON lines, CSV or an RDB file, or to a server; or its tables.</summary>
 internal sealed class ExportCommand
 {
     private readonly Argument<string> _file = new("file")
     {
-        Description = "the output file, or - for stdout",
+        Description = "the output file, - for stdout, or the redis:// URL of a server",
         DefaultValueFactory = _ => "-",
     };
     private readonly BulkOptions _bulk = new("csv or rdb for a file with that extension, else jsonl");
     private readonly Option<bool> _overwrite = new("--overwrite")
     {
-        Description = "replace the file if it exists, once the export is complete",
+        Description = "replace the file if it exists, once the export is complete; or the keys that a server has",
     };
     private readonly Option<bool> _plain = new("--plain")
     {
@@ -36,21 +38,35 @@ internal sealed class ExportCommand
         Description = "in an RDB file, write only the latest value of a key with siblings",
     };
     private readonly Option<bool> _allTables = new("--all-tables") { Description = "all DynamoDB tables instead of keys" };
+    private readonly ServerTransferOptions _server = new("export");
+    private readonly FeedStartOption _from = new("now: the server has all keys already, so send only later changes");
+    private readonly Option<string?> _into = new("--into")
+    {
+        Description = "the bucket that stands for the server's database, as it was given to kv import",
+    };
+    private readonly Option<bool> _skip = new("--skip-refused") { Description = "report and skip keys that the server refuses" };
+
+    private Option[] OfServers => [.. _server.All, _from.Option, _into, _skip];
 
     public static Command Create()
     {
         var export = new ExportCommand();
         return HttpVerb.Create(
-            "export", "Write keys and values to JSON lines, CSV or a Redis RDB file, or DynamoDB tables to JSON lines.",
-            export.Run, [export._file, .. export._bulk.All, export._allTables, export._overwrite, export._plain, export._latest]);
+            "export", "Write keys to JSON lines, CSV, an RDB file or a Redis server, or DynamoDB tables to JSON lines.",
+            export.Run,
+            [
+                export._file, .. export._bulk.All, export._allTables, export._overwrite, export._plain, export._latest,
+                .. export.OfServers,
+            ]);
     }
 
     private Task<int> Run(VerbContext context)
     {
         var parsed = context.Parsed;
         var path = BulkOptions.FileOf(parsed.GetValue(_file)!);
-        if (RedisAddress.IsUrl(path)) throw BulkOptions.Wrong("kv export writes a file. For Redis, name one such as dump.rdb.");
         var bulk = _bulk.Read(parsed);
+        if (RedisAddress.IsUrl(path)) return ExportToServer(context, path, bulk);
+        BulkOptions.RefuseGiven(parsed, OfServers, "needs the redis:// URL of a server in place of the file");
         var isPlain = parsed.GetValue(_plain);
         if (path == "-" && (context.WantsJson || bulk.Unfinished == ResumeMode.Resume))
             throw BulkOptions.Wrong("--json and --resume need a file to export to.");
@@ -62,6 +78,19 @@ internal sealed class ExportCommand
             (true, true) => throw BulkOptions.Wrong("--table and --all-tables cannot be used together."),
             _ => new TableExportVerb(context, path, bulk, isPlain, parsed.GetValue(_overwrite)).Run(),
         };
+    }
+
+    private Task<int> ExportToServer(VerbContext context, string url, BulkOptions.Chosen bulk)
+    {
+        var parsed = context.Parsed;
+        BulkOptions.RefuseGiven(parsed, [_allTables, _plain, _latest], "does not apply to a server");
+        var options = _server.Read(parsed, url, bulk, parsed.GetValue(_into), parsed.GetValue(_skip));
+        var from = _from.Read(parsed);
+        if (from == FeedStart.Now && options.Mode == ServerTransferMode.Once)
+            throw BulkOptions.Wrong("--from now needs --follow.");
+        if (options.Mode == ServerTransferMode.Finish)
+            BulkOptions.RefuseGiven(parsed, [_overwrite, _from.Option], "cannot be used with --finish");
+        return new ServerExportVerb(context, options, from, parsed.GetValue(_overwrite)).Run();
     }
 
     private async Task<int> ExportKeys(VerbContext context, string path, BulkOptions.Chosen bulk, bool isPlain)
@@ -172,7 +201,8 @@ internal sealed class ExportCommand
     }
 
     private static bool HasPages(BucketDefinition bucket, OwnAccount account) =>
-        !bucket.IsStrong && account.Refusal(Access.ToWholeBucket(Role.Read, bucket.Name).As("GET")) is null;
+        !bucket.IsStrong && account.Refusal(Access.ToWholeBucket(Role.Read, bucket.Name).As("GET")) is null
+        && account.Refusal(Access.ToWholeBucket(Role.Read, bucket.Name).As("DUMP")) is null;
 
     /// <summary>Warns of the journals that an export leaves out, and returns whether there are any.</summary>
     private static async Task<bool> WarnOfJournals(ClusterReader cluster, List<BucketDefinition> buckets)

@@ -31,19 +31,7 @@ internal sealed class ImportCommand
     private readonly BulkOptions _bulk = new("detected from the file's contents");
     private readonly ReadingOptions _reading = new();
     private readonly TableDefinitionOptions _definition = new();
-    private readonly RedisOptions _redis = new();
-    private readonly Option<bool> _follow = new("--follow")
-    {
-        Description = "copy a server while its clients write, and keep copying their changes until --finish",
-    };
-    private readonly Option<bool> _finish = new("--finish")
-    {
-        Description = "after the server's writers have stopped, wait for their last change and end --follow",
-    };
-    private readonly Option<string?> _work = new("--work")
-    {
-        Description = "the folder for a server's progress and a copy of its data (default: under ~/.local/state/kvstore)",
-    };
+    private readonly ServerTransferOptions _server = new(Name);
     private readonly Option<string?> _into = new("--into")
     {
         Description = "the bucket for all keys (default: the one that a row names, or default), or the table for all items",
@@ -75,10 +63,8 @@ internal sealed class ImportCommand
     private Symbol[] All =>
     [
         _file, _into, _intoBackup, _keep, _skip, _dry, _yes, .. _bulk.All, _latest, _unfinished, _skipSpace,
-        .. _reading.All, .. _definition.All, .. OfServers,
+        .. _reading.All, .. _definition.All, .. _server.All,
     ];
-
-    private Option[] OfServers => [_follow, _finish, _work, .. _redis.All];
 
     private IEnumerable<Option> OfFiles =>
         new Symbol[] { _intoBackup, _keep, _dry, _latest, _unfinished, _skipSpace }
@@ -94,49 +80,20 @@ internal sealed class ImportCommand
         return command;
     }
 
-    private static void RefuseGiven(ParseResult parsed, IEnumerable<Option> options, string rule)
-    {
-        if (options.FirstOrDefault(option => parsed.GetResult(option) is { Implicit: false }) is { } given)
-            throw BulkOptions.Wrong($"{given.Name} {rule}.");
-    }
-
     private Task<int> Run(ParseResult parsed, CancellationToken cancelled) =>
         RedisAddress.IsUrl(parsed.GetValue(_file)!) ? ImportServer(parsed, cancelled) : ImportFile(parsed, cancelled);
 
     private Task<int> ImportServer(ParseResult parsed, CancellationToken cancelled)
     {
-        RefuseGiven(parsed, OfFiles, "does not apply to a server");
-        var bulk = _bulk.Read(parsed);
-        if (bulk.Tables.Count > 0 || bulk.Format is not null || bulk.Rate is not null)
-            throw BulkOptions.Wrong("--table, --format and --rate do not apply to a server.");
-        var restarts = bulk.Unfinished == ResumeMode.Restart;
-        var mode = (parsed.GetValue(_follow), parsed.GetValue(_finish)) switch
-        {
-            (var follows, false) => follows ? ServerImportMode.Follow : ServerImportMode.Once,
-            (false, true) when !restarts => ServerImportMode.Finish,
-            _ => throw BulkOptions.Wrong("--finish cannot be used with --follow or --restart."),
-        };
-        var server = _redis.AddressOf(parsed, parsed.GetValue(_file)!);
-        var rules = new FollowRules(_redis.MappingOf(parsed, server, bulk.Filter, parsed.GetValue(_into)), HttpVerb.Remark)
-        {
-            SkipsRefused = parsed.GetValue(_skip),
-            AcceptsLoss = _redis.AcceptsLoss(parsed),
-        };
-
-        // The user's folder may have other files, and may be readable by other users.
-        var folder = parsed.GetValue(_work) is { } work
-            ? Path.Combine(Path.GetFullPath(work), "kvstore-import")
-            : WorkFolder.PathOfImport(new { server = $"{server}", server.Database });
-        var options = new ServerImportOptions(server, rules, folder, mode, bulk.Timeout)
-        {
-            Restarts = restarts, Asks = Asks(parsed),
-        };
-        return new ServerImportVerb(_cluster.Open(parsed, cancelled), options).Run();
+        BulkOptions.RefuseGiven(parsed, OfFiles, "does not apply to a server");
+        var options = _server.Read(
+            parsed, parsed.GetValue(_file)!, _bulk.Read(parsed), parsed.GetValue(_into), parsed.GetValue(_skip));
+        return new ServerImportVerb(_cluster.Open(parsed, cancelled), options with { Asks = Asks(parsed) }).Run();
     }
 
     private async Task<int> ImportFile(ParseResult parsed, CancellationToken cancelled)
     {
-        RefuseGiven(parsed, OfServers, "needs the redis:// URL of a server in place of the file");
+        BulkOptions.RefuseGiven(parsed, _server.All, "needs the redis:// URL of a server in place of the file");
 
         // A bulk import needs no cluster, and the one that it is for has usually been stopped.
         var context = parsed.GetValue(_intoBackup) is null ? _cluster.Open(parsed, cancelled) : null;

@@ -7,7 +7,7 @@ using KvStore.Transport.Tls;
 
 namespace KvStore.Cli.Transfer;
 
-/// <summary>The options of the commands that read a Redis server.</summary>
+/// <summary>The options of the commands that use a Redis server.</summary>
 internal sealed class RedisOptions
 {
     public const string UrlForm = "redis[s]://[[USER:]PASSWORD@]HOST[:PORT][/DATABASE]";
@@ -27,7 +27,7 @@ internal sealed class RedisOptions
     private readonly Option<string?> _key = new("--redis-key") { Description = "the PEM file of that certificate's key" };
     private readonly Option<bool> _acceptRisk = new("--accept-risk")
     {
-        Description = "delete the keys that the server lacks, even if it seems to have lost its data",
+        Description = "delete the keys that the source lacks, even if it seems to have lost its data",
     };
 
     public Option[] All => [_map, _authorities, _certificate, _key, _acceptRisk];

@@ -12,16 +12,14 @@ using KvStore.Transfer.Sources;
 namespace KvStore.Cli.Transfer;
 
 /// <summary>Decides whether an import from a server continues or begins, checks both sides, and prepares its folder.</summary>
-internal sealed class ServerImportSetup(VerbContext context, ServerImportOptions options, WorkFolder folder)
+internal sealed class ServerImportSetup(VerbContext context, ServerTransfer options, WorkFolder folder)
 {
-    public const string OtherKeys = "The import was begun with another database, --bucket, --match, --into or --map.";
-
     public async Task<(FollowProgress Progress, FollowTarget Target)> Prepare(KvClient client, RedisSource source)
     {
         var ring = await client.GetRingAsync();
         var saved = folder.Load<FollowProgress>(ResumeMode.Resume, "the import");
         var obstacle = ObstacleTo(saved, $"{ring.Cluster}");
-        var begins = options.Restarts || (saved is null && options.Mode != ServerImportMode.Finish);
+        var begins = options.Restarts || (saved is null && options.Mode != ServerTransferMode.Finish);
         if (!begins && obstacle is not null) throw Refused(obstacle);
         var progress = begins
             ? new FollowProgress($"{ring.Cluster}", ring.Epoch.Generation, ring.Epoch.Number, options.Rules.Mapping)
@@ -56,8 +54,7 @@ internal sealed class ServerImportSetup(VerbContext context, ServerImportOptions
                 + "To overwrite their keys with a new import, add --restart.";
         if (saved.Cluster != cluster)
             return $"The import in {options.Folder} is for another cluster. Name another folder with --work, or add --restart.";
-        var hasOtherKeys = options.NamedMapping is { } named && named != WorkFolder.Fingerprint(saved.Mapping);
-        return hasOtherKeys ? $"{OtherKeys} Use those, or add --restart." : null;
+        return options.MismatchOf(saved.Mapping);
     }
 
     private async Task<List<BucketName>> CheckSides(RedisSource source, FollowTarget target)

@@ -11,14 +11,14 @@ using KvStore.Transfer.Sources;
 namespace KvStore.Cli.Transfer;
 
 /// <summary>kv import with the URL of a Redis server.</summary>
-internal sealed class ServerImportVerb(VerbContext context, ServerImportOptions options)
+internal sealed class ServerImportVerb(VerbContext context, ServerTransfer options)
 {
-    private readonly FinishRequest _request = new(options.Folder);
+    private readonly FinishExchange _finish = new(options);
     private readonly Stopwatch _clock = Stopwatch.StartNew();
 
     public async Task<int> Run()
     {
-        if (options.Mode == ServerImportMode.Finish && await AskFollower() is { } answered) return Report(answered);
+        if (await _finish.AskFollower(context.Cancelled) is { } answered) return Report(answered);
         using var folder = new WorkFolder(options.Folder, "Name another folder with --work.");
         await using var client = await DataAccess.Connect(context, ClusterReader.RequestTimeout);
         using var source = new RedisSource(options.Server, context.Cancelled);
@@ -31,7 +31,7 @@ internal sealed class ServerImportVerb(VerbContext context, ServerImportOptions 
         }
         catch (Exception problem) when (ReasonOf(problem) is { } reason)
         {
-            _request.Answer(new FinishResult($"{reason} The process that followed has ended."));
+            _finish.AnswerEnded(reason);
             throw new CliException(ExitCode.Unknown, $"the import is not finished. {reason} Run the command again to continue.");
         }
     }
@@ -40,46 +40,17 @@ internal sealed class ServerImportVerb(VerbContext context, ServerImportOptions 
         ? $"The disk of {options.Folder} is full."
         : TransferAbortedException.ReasonOf(problem);
 
-    private async Task<FinishResult?> AskFollower()
-    {
-        try
-        {
-            return await _request.Ask(new FinishSubject($"{options.Server}", options.NamedMapping), context.Cancelled);
-        }
-        catch (OperationCanceledException)
-        {
-            return new FinishResult("It was stopped. The import keeps following, unless it has just reported its end.");
-        }
-    }
-
     private async Task<FinishResult> Copy(WorkFolder folder, RedisSource source, FollowTarget target)
     {
         using var shadow = new Shadow(options.ShadowFolder);
         using var line = new ProgressLine();
         var rules = options.Rules.With(target.Mapping);
         await using var import = new LiveImport(shadow, folder, source, target, rules, context.Cancelled) { Progress = line };
-        return await Task.Factory.StartNew(
-            () => options.Mode == ServerImportMode.Follow ? Follow(import) : import.Finish(isWanted: static () => true),
-            CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default);
-    }
-
-    private FinishResult Follow(LiveImport import)
-    {
-        while (true)
-        {
-            import.FollowUntil(_request.IsOpen);
-            if (_request.Subject() is not { } subject) continue;
-            var result = MismatchOf(subject) is { } mismatch ? new FinishResult(mismatch) : import.Finish(_request.IsOpen);
-            if (result.Problem is null) return result;
-            _request.Answer(new FinishResult($"{result.Problem} The import keeps following."));
-        }
-    }
-
-    private string? MismatchOf(FinishSubject subject)
-    {
-        if (subject.Server != $"{options.Server}")
-            return $"The process in this folder follows {options.Server}, and not {subject.Server}.";
-        return subject.Mapping is { } named && named != options.NamedMapping ? ServerImportSetup.OtherKeys : null;
+        return await _finish.Run(
+            isDone => Task.Factory.StartNew(
+                () => import.FollowUntil(isDone), CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default),
+            isWanted => Task.Factory.StartNew(
+                () => import.Finish(isWanted), CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default));
     }
 
     private async Task Complete(
@@ -87,7 +58,7 @@ internal sealed class ServerImportVerb(VerbContext context, ServerImportOptions 
     {
         await target.CheckAll(source.DatabasesOf(source.ReadLayout()), context.Cancelled);
         folder.Save(progress with { FinishedAt = DateTimeOffset.UtcNow });
-        _request.Answer(result);
+        _finish.Answer(result);
         options.DeleteShadow();
     }
 
@@ -95,7 +66,7 @@ internal sealed class ServerImportVerb(VerbContext context, ServerImportOptions 
     {
         if (result.Problem is { } problem)
         {
-            var advice = options.Mode == ServerImportMode.Once ? ", or add --follow" : "";
+            var advice = options.Mode == ServerTransferMode.Once ? ", or add --follow" : "";
             throw new CliException(ExitCode.Unknown, $"the import is not finished. {problem} Run the command again{advice}.");
         }
         var seconds = Math.Round(_clock.Elapsed.TotalSeconds, 1);

@@ -82,7 +82,7 @@ internal sealed class KvTransaction(BucketKeys keys, ReadPurpose purpose, Cancel
                 WriteStatus.Mismatch,
                 $"{name} has {stored.Siblings.Count} concurrent values. Nothing was changed. "
                 + "Pass BucketOptions with a Merge function to GetAsync.");
-        return typed.ValueOf(name, stored);
+        return typed.ValueOf(name, stored.Siblings);
     });
 
     public Task<KvReply> ReadAsync(string command, params KvValue[] arguments)

@@ -30,15 +30,15 @@ internal sealed class TypedKeys<T>(BucketKeys keys, BucketOptions<T> options)
     {
         await CheckMerge(cancelled);
         var stored = await keys.Read(key, purpose, cancelled);
-        return (ValueOf(key, stored), stored);
+        return (ValueOf(key, stored.Siblings), stored);
     }
 
     /// <summary>Returns the siblings merged, or the type's default if there are none.</summary>
-    public T? ValueOf(Key key, StoredValues stored) => stored.Siblings.Count switch
+    public T? ValueOf(Key key, IReadOnlyList<ReadOnlyMemory<byte>> siblings) => siblings.Count switch
     {
         0 => default,
-        1 => Deserialize(key, stored.Siblings[0]),
-        _ => stored.Siblings.Select(bytes => Deserialize(key, bytes)).Aggregate(options.Merge ?? ((_, later) => later)),
+        1 => Deserialize(key, siblings[0]),
+        _ => siblings.Select(bytes => Deserialize(key, bytes)).Aggregate(options.Merge ?? ((_, later) => later)),
     };
 
     public TypedWrite WriteOf(T value, KeyExpiry expiry, string parameter = "value")

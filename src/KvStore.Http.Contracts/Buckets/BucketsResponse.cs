@@ -9,7 +9,7 @@ internal sealed record BucketsResponse(
     public sealed record Bucket(
         string Name, string Policy, string Placement, string Created, int N, int R, int W, int Pr, int Pw, int Dw, bool Sloppy,
         double? TtlSeconds, long? Keys, long? Bytes, long? Items, long? Events, long? Snapshots, long? MaxBytes, string? WhenFull,
-        bool SplitBrainProtection, string? EvictBy);
+        bool SplitBrainProtection, string? EvictBy, double? ChangesSeconds = null, long? ChangesBytes = null);
 
     /// <summary>A Redis database that has no settings of its own.</summary>
     /// <param name="Empty">Whether it is known to have no keys.</param>

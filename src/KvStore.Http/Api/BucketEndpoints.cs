@@ -40,9 +40,8 @@ internal static class BucketEndpoints
         }).Needs(RouteRule.Read).Returns<BucketsResponse>();
         routes.MapPut("/v1/buckets/{name}", (string name, HttpRequest request) =>
             Change(node, request, BucketRequest.Put(name, QueryOf(request), node.Ring)))
-            .Needs(RouteRule.Change(
-                "bucket put", "name", "policy", "placement", "n", "r", "w", "pr", "pw", "dw", "sloppy", "ttl", "max_bytes",
-                "when_full", "evict_by", "split_brain_protection").CheckingParameters()).Returns<ChangeResponse>();
+            .Needs(RouteRule.Change("bucket put", ["name", .. BucketRequest.Names]).CheckingParameters())
+            .Returns<ChangeResponse>();
         routes.MapPost("/v1/buckets/{name}/empty", (string name, HttpRequest request) =>
             Change(node, request, BucketRequest.Empty(name, QueryOf(request))))
             .Needs(RouteRule.Change("bucket empty", "name", "placement").CheckingParameters()).Returns<ChangeResponse>();
@@ -115,7 +114,9 @@ internal static class BucketEndpoints
         MaxBytes: bucket.MaxBytes > 0 ? bucket.MaxBytes : null,
         WhenFull: bucket.HasSizeSettings ? WhenFullNames.Of(bucket.WhenFull) : null,
         SplitBrainProtection: bucket.IsStrong || bucket.SplitBrainProtection,
-        EvictBy: bucket.WhenFull == WhenFull.Refuse ? null : EvictionOrderNames.Of(bucket.EvictBy));
+        EvictBy: bucket.WhenFull == WhenFull.Refuse ? null : EvictionOrderNames.Of(bucket.EvictBy),
+        ChangesSeconds: bucket.Feed?.Retention.TotalSeconds,
+        ChangesBytes: bucket.Feed?.MaxBytes);
 
     private static IEnumerable<BucketDefinition> Shown(BucketCatalogue buckets, Dictionary<BucketName, KeysCounted?>? counts) =>
         buckets.Definitions.Concat(buckets.Implicit.Where(database => counts?.GetValueOrDefault(database.Name)?.Sum.Keys > 0));

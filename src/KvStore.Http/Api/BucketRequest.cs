@@ -11,14 +11,18 @@ namespace KvStore.Http.Api;
 /// <summary>
 /// Parses the parameters of a bucket request: <c>n r w pr pw dw</c> (numbers), <c>sloppy</c> (true or false), <c>ttl</c> (whole
 /// seconds, 0 for none), <c>policy</c> (siblings, lww or strong), <c>placement</c>, <c>max_bytes</c>, <c>when_full</c>,
-/// <c>evict_by</c> and <c>split_brain_protection</c> (true or false). An omitted parameter keeps its current value, or takes the
-/// default in a new bucket. Pure.
+/// <c>evict_by</c>, <c>split_brain_protection</c> (true or false), <c>changes</c> and <c>changes_bytes</c>. An omitted parameter
+/// keeps its current value, or takes the default in a new bucket. Pure.
 /// </summary>
 internal static class BucketRequest
 {
     private static readonly string[] Numbers = ["n", "r", "w", "pr", "pw", "dw"];
-    private static readonly string[] Names =
-        [.. Numbers, "sloppy", "ttl", "policy", "placement", "max_bytes", "when_full", "evict_by", "split_brain_protection"];
+
+    public static string[] Names { get; } =
+    [
+        "policy", "placement", .. Numbers, "sloppy", "ttl", "max_bytes", "when_full", "evict_by", "split_brain_protection",
+        "changes", "changes_bytes",
+    ];
 
     /// <summary>Returns a change that needs only the bucket's name.</summary>
     public static Outcome<BucketChange> Of(string name, Func<BucketName, BucketChange> change) =>
@@ -44,6 +48,7 @@ internal static class BucketRequest
         if (ReadLimit(parameters, out var maxBytes, out var whenFull) is { } invalid) return invalid;
         if (ReadOrder(parameters, out var evictBy) is { } unordered) return unordered;
         if (ReadProtection(parameters, out var isProtected) is { } unreadable) return unreadable;
+        if (!FeedOf(parameters).TryGet(out var feed, out problem)) return problem;
         if (known is null)
             return new BucketChange.Create(bucket, policy, quorum, ttl.Value)
             {
@@ -52,6 +57,7 @@ internal static class BucketRequest
                 WhenFull = whenFull ?? WhenFull.Refuse,
                 EvictBy = evictBy ?? EvictionOrder.Lru,
                 SplitBrainProtection = isProtected,
+                Feed = feed,
             };
         if (placement is null || placement == known.Placement)
             return new BucketChange.Alter(bucket, quorum, ttl.Value)
@@ -61,6 +67,7 @@ internal static class BucketRequest
                 WhenFull = whenFull == known.WhenFull ? null : whenFull,
                 EvictBy = evictBy,
                 SplitBrainProtection = isProtected,
+                Feed = feed,
             };
         return Problem.Wrong($"The placement of '{bucket}' is {PlacementNames.Of(known.Placement)}. Nothing was changed. "
             + "It can change only when the bucket is emptied: see kv bucket empty.");
@@ -117,6 +124,17 @@ internal static class BucketRequest
             return Problem.Wrong($"split_brain_protection must be true or false, and '{text}' is neither. Nothing was changed.");
         isProtected = value;
         return null;
+    }
+
+    private static Outcome<FeedEdit> FeedOf(IReadOnlyDictionary<string, string> parameters)
+    {
+        var retention = parameters.TryGetValue("changes", out var time) ? SettingValueParser.Duration(time) : null;
+        var maxBytes = parameters.TryGetValue("changes_bytes", out var size) ? SettingValueParser.Bytes(size) : null;
+        if (time is not null && retention is null)
+            return Problem.Wrong($"'{time}' is not a time. Use one such as 7d or 12h, or 0 for no feed. Nothing was changed.");
+        return size is not null && maxBytes is null
+            ? Problem.Wrong($"'{size}' is not a size. Use one such as 64MiB or 2GB. Nothing was changed.")
+            : new FeedEdit(retention, maxBytes);
     }
 
     private static Outcome<BucketPolicy> PolicyOf(IReadOnlyDictionary<string, string> parameters, BucketDefinition? known)

@@ -9,6 +9,7 @@ using KvStore.Core.Causality;
 using KvStore.Core.Identity;
 using KvStore.Core.Objects;
 using KvStore.Core.Placement;
+using KvStore.Http.Contracts;
 using KvStore.Http.Contracts.Keys;
 using KvStore.Node;
 using KvStore.Node.Accounts;
@@ -27,9 +28,6 @@ internal static class KeyEndpoints
 {
     /// <summary>The size of the largest value that is shown.</summary>
     private const int ShownBytes = 256;
-
-    private static readonly long FirstInstant = DateTimeOffset.MinValue.ToUnixTimeMilliseconds();
-    private static readonly long LastInstant = DateTimeOffset.MaxValue.ToUnixTimeMilliseconds();
 
     public static void Map(IEndpointRouteBuilder routes, KvNode node)
     {
@@ -129,8 +127,8 @@ internal static class KeyEndpoints
                 Bytes = isHead ? cells.Bytes : version.Value.Length,
                 Hash = (isHead ? cells.Sum : StableHash.Of(version.Value.Span)).ToString("x16", CultureInfo.InvariantCulture),
                 Value = isHead ? null : version.IsTotal ? CountAt(version, answer.Set) : Shown(version),
-                Written = Instant(version.Timestamp.Milliseconds),
-                Expires = Instant(version.ExpiresAt),
+                Written = ApiTime.Of(version.Timestamp.Milliseconds),
+                Expires = ApiTime.Of(version.ExpiresAt),
             });
         }
         return [.. versions];
@@ -155,14 +153,6 @@ internal static class KeyEndpoints
             if (b < ' ') return false;
         return System.Text.Unicode.Utf8.IsValid(bytes);
     }
-
-    /// <summary>
-    /// Formats a time; null for 0. A client may set an expiry beyond the calendar's range, so the time is clamped.
-    /// </summary>
-    internal static string? Instant(long milliseconds) => milliseconds == 0
-        ? null
-        : DateTimeOffset.FromUnixTimeMilliseconds(Math.Clamp(milliseconds, FirstInstant, LastInstant))
-            .ToString("yyyy-MM-dd'T'HH:mm:ss.fff'Z'", CultureInfo.InvariantCulture);
 
     private static string AnswerOf(ReplicaCopy copy) => copy.Answer switch
     {

@@ -63,7 +63,8 @@ internal sealed class RestoreEndpoints(KeySpaces spaces, TableRestore tables)
         var ring = spaces.Ring;
         var inUse = default(string);
         var note = ReadOnlyMemory<byte>.Empty;
-        foreach (var bucket in ring.Buckets.Definitions.Where(bucket => whole && bucket.Name != RestoreBucket.Name))
+        BucketName[] withoutData = [RestoreBucket.Name, ReaderBucket.Name];
+        foreach (var bucket in ring.Buckets.Definitions.Where(bucket => whole && !withoutData.Contains(bucket.Name)))
         {
             var failed = await new KeyListing(spaces)
                 .Each(bucket.Name, keys => (inUse = keys.Count > 0 ? bucket.Name.Value : null) is null, cancelled);

@@ -5,6 +5,7 @@ using KvStore.Core.Identity;
 using KvStore.Core.Objects;
 using KvStore.Core.Placement;
 using KvStore.Core.Strong;
+using KvStore.Http.Contracts;
 using KvStore.Http.Contracts.Keys;
 using KvStore.Node;
 using Microsoft.AspNetCore.Http;
@@ -48,8 +49,8 @@ internal static class StrongCopies
                 Bytes = copy.Bytes,
                 Hash = copy.Type == ObjectType.Bytes ? copy.Hash.ToString("x16", CultureInfo.InvariantCulture) : "",
                 Value = copy.Type == ObjectType.Bytes ? KeyEndpoints.Shown(copy.Start) : null,
-                Written = KeyEndpoints.Instant(copy.ChangedAt),
-                Expires = KeyEndpoints.Instant(copy.ExpiresAt),
+                Written = ApiTime.Of(copy.ChangedAt),
+                Expires = ApiTime.Of(copy.ExpiresAt),
             },
         ];
 }

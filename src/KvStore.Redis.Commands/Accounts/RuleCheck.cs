@@ -62,7 +62,7 @@ internal static class RuleCheck
         WriteIf.Name => [command.MayStoreValue ? "SET" : "DEL"],
         // Only the leader knows the key's type.
         "KV.MEMBERS" => ["HGETALL", "LRANGE", "SMEMBERS", "ZRANGE", "XRANGE", "ARSCAN"],
-        ExportPage.Command or ExportPage.IdCommand or "KV.FETCH" or CollectionPiece.Reader => ["DUMP"],
+        ExportPage.Command or ExportPage.IdCommand or ExportPage.NamedCommand or "KV.FETCH" or CollectionPiece.Reader => ["DUMP"],
         "KV.HNEXTTTL" => ["HPTTL"],
         StreamRead.LastIdCommand => ["XREAD"],
         ListMove.Condition => ["LINDEX"],

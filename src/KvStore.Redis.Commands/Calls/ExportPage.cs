@@ -20,11 +20,19 @@ internal sealed record ExportPage(
     /// <summary>Returns the <see cref="KeyValue.CollectionId"/> of a key. It needs cluster version 7.</summary>
     public const string IdCommand = "KV.EXPORTID";
 
+    /// <summary>
+    /// Returns the named members that a hash, a set or a sorted set has. The page has a <see cref="Next"/> if it lacks some
+    /// of them because of their size, or if the key has another type. It needs cluster version 7.
+    /// </summary>
+    public const string NamedCommand = "KV.EXPORTNAMED";
+
     /// <summary>The number of members to request.</summary>
     public const int UsualCount = 1000;
 
     public static Invocation Ask(Key key, ReadOnlyMemory<byte>? after, int count = UsualCount) =>
         new(Command, MemberPage.Ask(key, count, after).Arguments);
+
+    public static Invocation AskFor(Key key, IEnumerable<ReadOnlyMemory<byte>> names) => ObjectCalls.Of(NamedCommand, key, names);
 
     /// <summary>Parses the reply. Returns null if the key does not exist.</summary>
     public static ExportPage? Read(Reply reply) =>

@@ -17,14 +17,19 @@ internal static class Payload
 
     public static ReadOnlyMemory<byte> Write(KeyValue current, CommandContext at)
     {
-        var encoding = EncodingOf(current, at);
+        var payload = Write(EncodingOf(current, at));
+        at.Work?.Spend(payload.Length / 4);
+        return payload;
+    }
+
+    public static ReadOnlyMemory<byte> Write(RdbEncoding encoding)
+    {
         var writer = new PayloadWriter();
         var payload = new ArrayBufferWriter<byte>();
         writer.Raw((byte)encoding.Type);
         foreach (var chunk in encoding.Write(writer)) payload.Write(chunk.Span);
         writer.Raw(encoding.Version, 0);
         payload.Write(writer.TakeLastChunk().Span);
-        at.Work?.Spend(payload.WrittenCount / 4);
         return payload.WrittenMemory;
     }
 

@@ -58,12 +58,7 @@ internal sealed class RdbWriter(Func<IScratchFile> createFile) : IDisposable
     public IEnumerable<ReadOnlyMemory<byte>> Write(
         int database, ReadOnlyMemory<byte> key, ObjectType type, ReadOnlyMemory<byte> value, long expiresAt)
     {
-        var encoding = type == ObjectType.Bytes ? RdbEncoding.OfString(value)
-            : _stream is not null ? RdbEncoding.Of(_stream.ToContent(), RdbType.Stream2)
-            : _members.Count > 0 ? RdbEncoding.Of(type, _members.From(0))
-            : null;
-        // Redis refuses an array that a merge has left with only its cursor.
-        if (encoding is null || (type == ObjectType.Array && _members.From(0).All(ArrayCells.IsCursor)))
+        if (EncodingOf(type, value) is not { } encoding)
         {
             Reset();
             yield break;
@@ -85,6 +80,14 @@ internal sealed class RdbWriter(Func<IScratchFile> createFile) : IDisposable
         yield return _output.TakeChunk();
     }
 
+    /// <summary>Returns the members that were added as a payload for RESTORE, which is empty if the object is.</summary>
+    public ReadOnlyMemory<byte> Dump(ObjectType type)
+    {
+        var payload = EncodingOf(type, value: default) is { } encoding ? Payload.Write(encoding) : default;
+        Reset();
+        return payload;
+    }
+
     public ReadOnlyMemory<byte> End()
     {
         _output.Raw((byte)RdbFile.Opcode.End);
@@ -92,6 +95,16 @@ internal sealed class RdbWriter(Func<IScratchFile> createFile) : IDisposable
     }
 
     public void Dispose() => _members.Dispose();
+
+    private RdbEncoding? EncodingOf(ObjectType type, ReadOnlyMemory<byte> value)
+    {
+        if (type == ObjectType.Bytes) return RdbEncoding.OfString(value);
+        if (_stream is not null) return RdbEncoding.Of(_stream.ToContent(), RdbType.Stream2);
+
+        // Redis refuses an array that a merge has left with only its cursor.
+        var isEmpty = _members.Count == 0 || (type == ObjectType.Array && _members.From(0).All(ArrayCells.IsCursor));
+        return isEmpty ? null : RdbEncoding.Of(type, _members.From(0));
+    }
 
     private void Reset()
     {

@@ -15,7 +15,7 @@ namespace KvStore.Redis.Commands.Objects;
 /// </summary>
 internal static class MemberPages
 {
-    private const int PageBytes = 1024 * 1024, SmallBytes = 16 * 1024, UsualCount = 10;
+    private const int PageBytes = 1024 * 1024, NamedBytes = 8 * PageBytes, SmallBytes = 16 * 1024, UsualCount = 10;
 
     private static readonly CommandGroup Generic = new("generic", type: null);
 
@@ -32,6 +32,8 @@ internal static class MemberPages
             arguments => Generic.CommandOf(CommandFlags.Reads | CommandFlags.NeedsMembers, Raw(arguments))),
         CommandTableEntry.Internal(ExportPage.Command, -3, KeyPositions.One,
             arguments => Generic.CommandOf(CommandFlags.Reads | CommandFlags.NeedsMembers, Export(arguments))),
+        CommandTableEntry.Internal(ExportPage.NamedCommand, -2, KeyPositions.One,
+            arguments => Generic.CommandOf(CommandFlags.Reads | CommandFlags.NeedsMembers, ExportNamed(arguments))),
         CommandTableEntry.Internal(ExportPage.IdCommand, 2, KeyPositions.One,
             _ => Generic.CommandOf(CommandFlags.Reads | CommandFlags.NeedsMembers, IdOf)),
     ];
@@ -112,6 +114,25 @@ internal static class MemberPages
             return Decision.Only((whole with { Members = page, Next = next }).ToReply());
         };
     }
+
+    private static OnKey ExportNamed(Arguments arguments) => (current, at) =>
+    {
+        if (!current.Exists) return Decision.Only(Reply.None);
+        var incomplete = new ExportPage(current.Type, current.ExpiresAt, Value: default, [], Next: ReadOnlyMemory<byte>.Empty);
+        if (current.Type is not (ObjectType.Hash or ObjectType.Set or ObjectType.SortedSet))
+            return Decision.Only(incomplete.ToReply());
+        var draft = new ObjectDraft(current, current.Type, at);
+        var members = new List<Member>();
+        var bytes = 0L;
+        for (var i = 1; i < arguments.Count; i++)
+        {
+            if (draft.Find(arguments[i]) is not { } member) continue;
+            members.Add(member);
+            bytes += member.Name.Length + member.Value.Length;
+            if (bytes > NamedBytes) return Decision.Only(incomplete.ToReply());
+        }
+        return Decision.Only((incomplete with { Members = members, Next = null }).ToReply());
+    };
 
     /// <summary>Without an id, the mark that changes with every write stands in.</summary>
     private static Decision IdOf(KeyValue current, CommandContext at)

@@ -35,6 +35,8 @@ internal static class CellNames
 
     public static byte[] Entry(uint range, StreamId id) => [.. Entries(range), .. id.ToBytes()];
 
+    public static bool IsEntry(Member cell) => cell.Name.Span is [EntryKind, ..];
+
     public static uint RangeOf(Member entry) => BinaryPrimitives.ReadUInt32BigEndian(entry.Name.Span[1..]);
 
     /// <summary>Returns the ID with which a name ends.</summary>

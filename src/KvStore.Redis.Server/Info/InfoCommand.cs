@@ -43,7 +43,7 @@ internal sealed class InfoCommand(
         var bucket = MaxMemory.BucketOf(listener, request);
         var size = IsWanted("Memory") ? await SizeOf(bucket, session) : default;
 
-        if (Begin("Server")) _process.Server(text, session);
+        if (Begin("Server")) _process.Server(text, session, listener.Spaces.Ring.Cluster);
         if (Begin("Clients")) TrafficSections.Clients(text, connections);
         if (Begin("Memory")) _process.Memory(text, scripting.Usage(), gateway.Memory.Held, bucket, size);
         if (Begin("Persistence")) _process.Persistence(text);

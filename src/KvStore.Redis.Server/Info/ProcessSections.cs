@@ -1,6 +1,7 @@
 using System.Diagnostics;
 using System.Runtime.InteropServices;
 using KvStore.Core.Buckets;
+using KvStore.Core.Identity;
 using KvStore.Ports;
 using KvStore.Ports.Runtime;
 using KvStore.Redis.Server.Commands;
@@ -30,7 +31,7 @@ internal sealed class ProcessSections(ListenerRuntime runtime)
             .Seconds("used_cpu_sys_main_thread", TimeSpan.Zero).Seconds("used_cpu_user_main_thread", TimeSpan.Zero);
     }
 
-    public void Server(InfoText text, RespSession session)
+    public void Server(InfoText text, RespSession session, ClusterId cluster)
     {
         var uptime = runtime.Time.GetElapsedTime(_startedAt);
         var (system, multiplexer) = OperatingSystem.IsLinux() ? ("Linux", "epoll")
@@ -46,7 +47,7 @@ internal sealed class ProcessSections(ListenerRuntime runtime)
             .Add("server_time_usec", runtime.UnixMicroseconds)
             .Add("uptime_in_seconds", (long)uptime.TotalSeconds).Add("uptime_in_days", uptime.Days)
             .Zero("hz configured_hz lru_clock").Add("executable", Environment.ProcessPath ?? "").Add("config_file", "")
-            .Zero("io_threads_active").Add("kvstore_version", Release.Version);
+            .Zero("io_threads_active").Add("kvstore_version", Release.Version).Add("kvstore_cluster", $"{cluster}");
     }
 
     /// <summary>

@@ -16,7 +16,7 @@ internal sealed class RedisKeys(RedisSource source, RedisLayout layout)
     /// <summary>The reply of PEXPIRETIME for a key that was deleted after its DUMP.</summary>
     private const int NoSuchKey = -2;
 
-    private readonly Dictionary<RedisConnection, int> _selected = [];
+    private readonly HashSet<RedisConnection> _used = [];
     private int _pipeline = 1;
 
     /// <summary>Lists the keys of the selected databases. A key may be listed more than once.</summary>
@@ -69,9 +69,8 @@ internal sealed class RedisKeys(RedisSource source, RedisLayout layout)
     private void Select(RedisConnection connection, int database)
     {
         // The reads would otherwise count as uses, and change which keys Redis evicts. Servers before 7.2 lack the command.
-        if (_selected.TryAdd(connection, 0)) connection.Try("CLIENT", "NO-TOUCH", "ON");
-        if (_selected[connection] != database) connection.Call("SELECT", $"{database}");
-        _selected[connection] = database;
+        if (_used.Add(connection)) connection.Try("CLIENT", "NO-TOUCH", "ON");
+        connection.Select(database);
     }
 
     private Dumped[] Dump(RedisConnection connection, ArraySegment<SourceKey> keys, bool isAsking)

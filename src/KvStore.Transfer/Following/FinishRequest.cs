@@ -4,17 +4,17 @@ using KvStore.Transfer.Loading;
 namespace KvStore.Transfer.Following;
 
 /// <summary>What the user believes to be finishing.</summary>
-/// <param name="Server">The source's address.</param>
+/// <param name="Server">The server's address.</param>
 /// <param name="Mapping">The fingerprint of the keys and their buckets; null if the command line names none.</param>
 internal sealed record FinishSubject(string Server, string? Mapping);
 
-/// <param name="Problem">The reason why the import is not finished, or null.</param>
+/// <param name="Problem">The reason why the transfer is not finished, or null.</param>
 /// <param name="Skipped">The number of keys that were left out.</param>
 internal sealed record FinishResult(string? Problem, long Skipped = 0);
 
 /// <summary>
 /// The files in the work folder through which one kv asks the one that follows a server to finish. A request counts only while
-/// its process holds a lock, so that a canceled switch does not end the import later.
+/// its process holds a lock, so that a canceled switch does not end the transfer later.
 /// </summary>
 internal sealed class FinishRequest(string workFolder)
 {

@@ -3,7 +3,7 @@ using KvStore.Transfer.Sources;
 
 namespace KvStore.Transfer.Following;
 
-/// <summary>The user's choices for an import from a server. Thread-safe.</summary>
+/// <summary>The user's choices for an import from a server, or an export to one. Thread-safe.</summary>
 /// <param name="mapping">Selects the keys, and assigns them to buckets.</param>
 /// <param name="remark">Shows a message.</param>
 internal sealed class FollowRules(KeyMapping mapping, Action<string> remark)

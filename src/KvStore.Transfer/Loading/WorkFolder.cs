@@ -65,12 +65,15 @@ internal sealed class WorkFolder : IDisposable
     public static WorkFolder OfImport(object job) =>
         new(PathOfImport(job), "Set XDG_STATE_HOME to a folder for the import's progress.");
 
-    public static string PathOfImport(object job)
+    public static string PathOfImport(object job) => DefaultPath("imports", job);
+
+    /// <summary>Returns the directory for a job, in the user's folder for its kind.</summary>
+    public static string DefaultPath(string kind, object job)
     {
         var state = Environment.GetEnvironmentVariable("XDG_STATE_HOME") is { Length: > 0 } named
             ? named
             : Path.Combine(Environment.GetFolderPath(Environment.SpecialFolder.UserProfile), ".local", "state");
-        return Path.GetFullPath(Path.Combine(state, "kvstore", "imports", Fingerprint(job)));
+        return Path.GetFullPath(Path.Combine(state, "kvstore", kind, Fingerprint(job)));
     }
 
     /// <summary>Whether another process has the directory open.</summary>

@@ -26,6 +26,7 @@ internal sealed class RedisConnection : IDisposable
     private readonly CancellationTokenRegistration _closing;
     private Stream _stream = Stream.Null;
     private Stream _input = Stream.Null;
+    private int _database;
 
     private RedisConnection(RedisAddress server, CancellationToken cancelled)
     {
@@ -57,6 +58,13 @@ internal sealed class RedisConnection : IDisposable
             connection.Dispose();
             throw;
         }
+    }
+
+    /// <summary>Selects a database, unless it is the present one. Redis Cluster has only database 0.</summary>
+    public void Select(int database)
+    {
+        if (database != _database) Call("SELECT", $"{database}");
+        _database = database;
     }
 
     /// <summary>Sends a command, and returns its reply unless that is an error.</summary>

@@ -41,9 +41,9 @@ internal sealed class RedisSource(RedisAddress address, CancellationToken cancel
     public List<int> DatabasesOf(RedisLayout layout) =>
         [.. layout.Shards.SelectMany(shard => DatabasesOf(shard.Primary)).Distinct()];
 
-    /// <summary>Returns the fields of a section of INFO.</summary>
-    public Dictionary<string, string> Info(RedisAddress server, string section) =>
-        Use(server, connection => FieldsOf(connection.CallForText("INFO", section)));
+    /// <summary>Returns the fields of sections of INFO.</summary>
+    public Dictionary<string, string> Info(RedisAddress server, params string[] sections) =>
+        Use(server, connection => FieldsOf(connection.CallForText("INFO", sections)));
 
     /// <summary>Runs commands on a node. After a failure the connection is closed, because replies may be left in it.</summary>
     public T Use<T>(RedisAddress server, Func<RedisConnection, T> work)

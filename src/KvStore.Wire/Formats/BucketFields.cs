@@ -125,14 +125,46 @@ internal static class BucketFields
         return new BucketCatalogue(buckets.ToImmutable(), catalogue.Dropped);
     }
 
+    /// <summary>A flag for each bucket, followed for one with a change feed by <c>seconds | max bytes | since</c>.</summary>
+    public static void Feeds(this WireWriter writer, BucketCatalogue catalogue)
+    {
+        foreach (var feed in catalogue.Definitions.Select(bucket => bucket.Feed))
+        {
+            writer.Flag(feed is not null);
+            if (feed is null) continue;
+            writer.Number((ulong)feed.Retention.TotalSeconds);
+            writer.Number((ulong)feed.MaxBytes);
+            writer.Epoch(feed.Since);
+        }
+    }
+
+    public static BucketCatalogue Feeds(this ref WireReader reader, BucketCatalogue catalogue)
+    {
+        var buckets = catalogue.Definitions.ToBuilder();
+        for (var i = 0; i < buckets.Count; i++)
+        {
+            if (!reader.Flag()) continue;
+            var retention = TimeSpan.FromSeconds((long)reader.Number((ulong)FeedSettings.MaxRetention.TotalSeconds));
+            var feed = new FeedSettings(retention, (long)reader.Number(long.MaxValue), reader.Epoch());
+            buckets[i] = buckets[i] with { Feed = feed };
+        }
+        return new BucketCatalogue(buckets.ToImmutable(), catalogue.Dropped);
+    }
+
     /// <summary>
     /// Writes a change as <c>kind | name</c>, followed for Create and Alter by <c>[policy] | quorum | TTL in ms</c>. A change
     /// with a trailing placement has its own kind, because an earlier release rejects an unknown kind, but would silently
-    /// skip an unknown field. For the same reason, the order of eviction, the split-brain protection and the size limit are
-    /// prefixes with their own kinds, in that order.
+    /// skip an unknown field. For the same reason, the change feed, the order of eviction, the split-brain protection and the
+    /// size limit are prefixes with their own kinds, in that order.
     /// </summary>
     public static void BucketChange(this WireWriter writer, BucketChange change)
     {
+        if (change.Feed != default)
+        {
+            writer.Byte((byte)ChangeKind.Feed);
+            writer.NumberOrNone(change.Feed.Retention?.Ticks);
+            writer.NumberOrNone(change.Feed.MaxBytes);
+        }
         if (OrderOf(change) is { } order)
         {
             writer.Byte((byte)ChangeKind.EvictionOrder);
@@ -190,6 +222,26 @@ internal static class BucketFields
     public static BucketChange BucketChange(this ref WireReader reader)
     {
         var kind = reader.Choice<ChangeKind>();
+        if (kind != ChangeKind.Feed)
+            return reader.OrderedChangeOf(kind);
+        var feed = new FeedEdit(reader.NumberOrNone() is { } ticks ? TimeSpan.FromTicks(ticks) : null, reader.NumberOrNone());
+        var change = reader.OrderedChangeOf(reader.Choice<ChangeKind>());
+        return change is Core.Buckets.BucketChange.Create or Core.Buckets.BucketChange.Alter
+            ? change with { Feed = feed }
+            : throw new WireFormatException("this change of a bucket takes no change feed");
+    }
+
+    private static void NumberOrNone(this WireWriter writer, long? number)
+    {
+        writer.Flag(number is not null);
+        if (number is { } value)
+            writer.Number((ulong)value);
+    }
+
+    private static long? NumberOrNone(this ref WireReader reader) => reader.Flag() ? (long)reader.Number(long.MaxValue) : null;
+
+    private static BucketChange OrderedChangeOf(this ref WireReader reader, ChangeKind kind)
+    {
         if (kind != ChangeKind.EvictionOrder)
             return reader.ProtectedChangeOf(kind);
         var order = reader.Choice<EvictionOrder>();
@@ -238,9 +290,7 @@ internal static class BucketFields
     private static void SizeLimit(this WireWriter writer, long? maxBytes, WhenFull? whenFull)
     {
         writer.Byte((byte)ChangeKind.SizeLimit);
-        writer.Flag(maxBytes is not null);
-        if (maxBytes is { } bytes)
-            writer.Number((ulong)bytes);
+        writer.NumberOrNone(maxBytes);
         writer.Flag(whenFull is not null);
         if (whenFull is { } action)
             writer.Byte((byte)action);
@@ -313,5 +363,6 @@ internal static class BucketFields
         SplitBrainProtection = 8,
         EmptyWithPolicy = 9,
         EvictionOrder = 10,
+        Feed = 11,
     }
 }

@@ -3,6 +3,7 @@ using System.Diagnostics;
 using KvStore.Core.Accounts;
 using KvStore.Core.Identity;
 using KvStore.Core.Placement;
+using KvStore.Core.RollingUpgrade;
 
 namespace KvStore.Wire.Formats;
 
@@ -10,7 +11,7 @@ namespace KvStore.Wire.Formats;
 /// Encodes a ring as <c>cluster | epoch | replicas | members | Q | primary of each partition | changing (1 byte) | [next
 /// primaries | phase of each partition] | removed | buckets | dropped buckets | [cluster version | placement of each bucket |
 /// [strong epochs | accounts | [limits | rewinds | partition epochs | membership | size limits | sites | [split-brain
-/// protections | identity | [image epochs]]]]]</c>.
+/// protections | identity | [change feeds | [image epochs]]]]]]</c>.
 /// Primaries are varint indexes into the member list: a ring of 256 partitions and 10 nodes takes about 1 KB.
 /// <para>The same bytes are stored on disk. Every release must be able to parse as far as the cluster version, to report that it
 /// does not support it. So existing fields keep their positions and values, and new attributes of members, partitions or buckets
@@ -69,6 +70,8 @@ internal static class RingFields
         writer.EvictionOrders(ring.Buckets);
         writer.Identity(ring);
         writer.BucketNames(ring.Paused);
+        if (Version7.HasFeeds(ring.Level))
+            writer.Feeds(ring.Buckets);
         if (ring.HasImageEpochs)
             writer.PartitionEpochs(ring, ring.ImageEpochOf);
     }
@@ -144,6 +147,8 @@ internal static class RingFields
             (identity, restored) = reader.Identity();
             paused = reader.BucketNames();
         }
+        if (Version7.HasFeeds(clusterVersion))
+            buckets = reader.Feeds(buckets);
         try
         {
             var ring = new Ring(cluster, epoch, replicas, members, owners, next, phases, removed, buckets)

@@ -28,6 +28,7 @@ internal sealed record Part(string Name, Action<Testbed> Print, bool UsesSharedC
         new("transactions", DynamoDbPart.PrintTransactions),
         new("dotnet", TypedClientPart.Print),
         new("follower", FollowerPart.Print, UsesLastRelease: true),
+        new("feed", FeedPart.Print),
         new("archive", ArchivePart.Print),
         new("idle", IdlePart.Print),
     ];

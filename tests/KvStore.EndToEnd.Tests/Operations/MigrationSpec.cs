@@ -9,31 +9,39 @@ namespace KvStore.EndToEnd;
 public sealed partial class MigrationSpec(ThreeNodes nodes) : SharedClusterSpec(nodes)
 {
     [Fact]
-    public async Task The_commands_of_the_guide_move_a_server()
+    public async Task The_commands_of_the_guide_move_a_server_and_move_it_back()
     {
         using var redis = await Migration.StartRedis();
         using var source = await RespClient.Connect(redis.Port);
         await source.AskAll([["SET", "stock:1", "5"], ["RPUSH", "jobs", "a"]]);
         var guide = await File.ReadAllTextAsync(Path.Combine(Programs.Root, "docs", "operations", "migrate-from-redis.md"));
         var state = $"XDG_STATE_HOME={Path.Combine(Cluster.Folder, "state")}";
-        ChildProcess? follower = null;
+        List<ChildProcess> followers = [];
 
         foreach (Match shown in GuideCommand().Matches(guide))
         {
             var line = shown.Groups[1].Value.Replace("old:6379", $"127.0.0.1:{redis.Port}", StringComparison.Ordinal);
             string[] command = ["env", state, .. Cluster.Command, .. line.Split(' '), "--data", Cluster.Folder];
-            if (!line.Contains("--follow", StringComparison.Ordinal))
-            {
-                (await Programs.Run(command[0], command[1..])).EnsureSuccess(line);
-                continue;
-            }
-            follower = new ChildProcess(command, Path.Combine(Cluster.Folder, "follower.log"));
-            await source.Ask("INCR", "stock:1");
-            await follower.Until(async () => await Cluster.Redis(1, "GET", "stock:1") == "6", "the increment arrives");
+            if (line.Contains("--follow", StringComparison.Ordinal)) await Follow(command);
+            else (await Programs.Run(command[0], command[1..])).EnsureSuccess(line);
         }
 
-        using (follower) Assert.Equal(0, await follower!.Exited());
+        foreach (var follower in followers)
+        {
+            using (follower) Assert.Equal(0, await follower.Exited());
+        }
         Assert.Equal("a", await Cluster.Redis(2, "LPOP", "jobs"));
+        Assert.Equal("7", (await source.Ask("GET", "stock:1")).Text);
+
+        async Task Follow(string[] command)
+        {
+            var follower = new ChildProcess(command, Path.Combine(Cluster.Folder, $"follower{followers.Count}.log"));
+            followers.Add(follower);
+            var isImport = command.Contains("import");
+            var ready = isImport ? "copied:" : "caught up:";
+            await follower.Until(() => Task.FromResult(follower.Log.Contains(ready, StringComparison.Ordinal)), ready);
+            await (isImport ? (Task)source.Ask("INCR", "stock:1") : Cluster.Redis(1, "INCR", "stock:1"));
+        }
     }
 
     [Theory]
@@ -162,7 +170,7 @@ public sealed partial class MigrationSpec(ThreeNodes nodes) : SharedClusterSpec(
         var mistaken = await Cluster.Kv("import", $"redis://{other.Endpoint}", "--work", migration.Work, "--finish");
         Assert.True(mistaken.ExitCode == 4 && mistaken.Errors.Contains("and not", StringComparison.Ordinal), $"{mistaken}");
         migration.Follower.Signal(Posix.SigStop);
-        string[] finish = [.. Cluster.Command, .. migration.Import, "--finish", "--data", Cluster.Folder];
+        string[] finish = [.. Cluster.Command, .. migration.Arguments, "--finish", "--data", Cluster.Folder];
         using (var killed = new ChildProcess(finish, onLine: _ => { }))
         {
             var request = Path.Combine(migration.Work, "kvstore-import", "finish", "request");
@@ -259,6 +267,6 @@ public sealed partial class MigrationSpec(ThreeNodes nodes) : SharedClusterSpec(
         Assert.Equal("apple", await Cluster.Redis(1, "GET", "fruit"));
     }
 
-    [GeneratedRegex(@"^\$ kv (.*old:6379.*)$", RegexOptions.Multiline)]
+    [GeneratedRegex(@"^\$ kv (.*)$", RegexOptions.Multiline)]
     private static partial Regex GuideCommand();
 }

@@ -2,9 +2,9 @@ using KvStore.TestSupport.Redis;
 
 namespace KvStore.EndToEnd;
 
-/// <summary>The commands of a move from a Redis server to a real cluster.</summary>
-/// <param name="cluster">The target.</param>
-/// <param name="url">The source.</param>
+/// <summary>The commands of a move from a Redis server to a real cluster, or back.</summary>
+/// <param name="cluster">The cluster.</param>
+/// <param name="url">The server.</param>
 /// <param name="options">Further arguments of each command.</param>
 internal sealed class Migration(RealCluster cluster, string url, params string[] options) : IDisposable
 {
@@ -21,7 +21,10 @@ internal sealed class Migration(RealCluster cluster, string url, params string[]
 
     public string Work => Path.Combine(_folder, "work");
 
-    public string[] Import => ["import", url, "--work", Work, .. options];
+    /// <summary>import or export.</summary>
+    public string Verb { get; init; } = "import";
+
+    public string[] Arguments => [Verb, url, "--work", Work, .. options];
 
     /// <summary>Starts a server that sends its snapshots at once, and has a backlog that outlasts a restart of kv.</summary>
     public static Task<RedisServer> StartRedis(params string[] more) =>
@@ -32,18 +35,18 @@ internal sealed class Migration(RealCluster cluster, string url, params string[]
     {
         _follower?.Dispose();
         _follower = new ChildProcess(
-            [.. cluster.Command, .. Import, "--follow", .. more, "--data", cluster.Folder],
+            [.. cluster.Command, .. Arguments, "--follow", .. more, "--data", cluster.Folder],
             Path.Combine(_folder, $"{++_runs}.log"));
     }
 
     public Task UntilLogged(string text) =>
         Follower.Until(() => Task.FromResult(Follower.Log.Contains(text, StringComparison.Ordinal)), $"kv prints '{text}'");
 
-    public Task<Ended> Run(params string[] more) => cluster.Kv([.. Import, .. more]);
+    public Task<Ended> Run(params string[] more) => cluster.Kv([.. Arguments, .. more]);
 
     public Task<Ended> Diff(params string[] more) => cluster.Kv(["diff", url, .. options, .. more]);
 
-    /// <summary>Finishes the import, and asserts that the two sides are equal.</summary>
+    /// <summary>Finishes the move, and asserts that the two sides are equal.</summary>
     public async Task FinishAndCompare()
     {
         var finished = await Run("--finish");

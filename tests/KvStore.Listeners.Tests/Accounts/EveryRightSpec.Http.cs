@@ -80,7 +80,7 @@ public sealed partial class EveryRightSpec
             .. OpenRoutes, .. RoutesOfEveryAccount, "GET /v1/locate", "GET /page/api/keys",
             "GET /v1/tables/{table}", "GET /v1/tables/{table}/items", "POST /v1/tables/{table}/items",
             "GET /v1/journals", .. JournalLists.Select(list => "GET /v1/journals/{bucket}/" + list),
-            .. AdminRoutes.Concat(ChangeRoutes).Select(route => string.Join(' ', route.Split(' ')[..2])),
+            .. AdminRoutes.Concat(ChangeRoutes).Concat(FeedRoutes).Select(route => string.Join(' ', route.Split(' ')[..2])),
             .. from kind in KeyRoutes
                from request in kind.Value
                from start in (string[])["/v1", "/v1/buckets/{bucket}"]

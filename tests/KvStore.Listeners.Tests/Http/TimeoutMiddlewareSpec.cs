@@ -1,6 +1,7 @@
 using System.Text;
 using Akka.Actor;
 using KvStore.Http.Api;
+using KvStore.Http.Contracts;
 using Microsoft.AspNetCore.Http;
 
 namespace KvStore.Listeners.Tests.Http;
@@ -28,5 +29,5 @@ public sealed class TimeoutMiddlewareSpec
     [InlineData(9_000_000_000_000_000, "9999-12-31T23:59:59.999Z")]
     [InlineData(long.MaxValue, "9999-12-31T23:59:59.999Z")]
     public void An_expiry_beyond_the_calendar_is_shown_as_the_last_representable_day(long milliseconds, string? shown) =>
-        Assert.Equal(shown, KeyEndpoints.Instant(milliseconds));
+        Assert.Equal(shown, ApiTime.Of(milliseconds));
 }

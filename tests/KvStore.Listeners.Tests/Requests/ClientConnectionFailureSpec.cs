@@ -89,7 +89,7 @@ public sealed class ClientConnectionFailureSpec() : ActorSpec(KvClient.Configura
             var gate = new AdmissionGate(Sys.Scheduler, HangGuard.Timeout, ceiling: 0);
             var attempts = new RequestSender(() => TestActor, new SchedulerTime(Sys.Scheduler), new InlineQueue());
             var sender = new ClientSender(TestActor, attempts, _memory, PortFailures.Get(Sys));
-            var session = new ClientSession(new ClientQueue(sender, gate, work), tables: null!, _requests, null);
+            var session = new ClientSession(new ClientQueue(sender, gate, work), operations: null!, _requests, null);
             _ = new ClientConnection(served, session, accepts, Sys.Scheduler, () => default, _memory, NoLogger.Instance).Read();
         });
         var own = ((ExtendedActorSystem)Sys).Provider.DefaultAddress;

@@ -38,7 +38,7 @@ public sealed class LinkDispatcherSpec() : ActorSpec(TestNodes.ConfigOf(""))
         typeof(AnnouncementProtocol.Watch), typeof(AnnouncementProtocol.Watched),
         typeof(FormationProtocol.Query), typeof(FormationProtocol.Answer), typeof(FormationProtocol.Admit),
         typeof(FormationProtocol.SeedAnswer), typeof(FormationProtocol.SeedQuery),
-        typeof(BatchProtocol.EntryReplies), typeof(PauseProtocol.PauseChecked),
+        typeof(BatchProtocol.EntryReplies), typeof(PauseProtocol.PauseChecked), typeof(ChangeListProtocol.ChangesListed),
     ];
 
     [Fact]
@@ -49,7 +49,7 @@ public sealed class LinkDispatcherSpec() : ActorSpec(TestNodes.ConfigOf(""))
             Replicas = TestActor, Coordinator = TestActor, Gossip = TestActor, Ring = TestActor,
             Handoff = TestActor, Hints = TestActor, ClusterJoin = TestActor, Supervisor = TestActor, Health = TestActor,
             PubSub = TestActor, Announcements = TestActor, Decisions = TestActor, Images = TestActor,
-            Pauses = TestActor, Latches = TestActor, Logs = new LogTable { Parent = TestActor },
+            Pauses = TestActor, Latches = TestActor, ChangeLists = TestActor, Logs = new LogTable { Parent = TestActor },
         };
         var messages = typeof(IWireMessage).Assembly.GetTypes()
             .Where(type => typeof(IWireMessage).IsAssignableFrom(type) && type is { IsAbstract: false });

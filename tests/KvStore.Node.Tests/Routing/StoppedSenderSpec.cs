@@ -17,7 +17,7 @@ public sealed class StoppedSenderSpec : ActorSpec
     public async Task A_call_fails_instead_of_hanging_if_the_scheduler_has_shut_down()
     {
         var sender = new RequestSender(() => TestActor, new NoTimers(), ThreadPoolQueue.Instance);
-        var call = new PendingTableCall(sender, RequestKind.IdempotentTableCall, Never);
+        var call = new PendingInternalRequest(sender, RequestKind.IdempotentTableCall, Never);
 
         var reply = call.Run(new ClientProtocol.RunCommand(new RequestId(1, 1), SomeKey, new byte[1], HangGuard.Timeout));
 

@@ -17,7 +17,7 @@ internal sealed class Coverage
     public long RowImages { get; set; }
 
     private static IEnumerable<string> Features =>
-        [.. Feature.All.Select(feature => feature.Name), Mix.Sites, Mix.AutomaticMembership];
+        [.. Feature.All.Concat(Feature.Feeds).Select(feature => feature.Name), Mix.Sites, Mix.AutomaticMembership];
 
     /// <summary>Adds the meetings of one seed.</summary>
     public void Add(IEnumerable<Meeting> meetings)

@@ -43,9 +43,13 @@ internal sealed record Mix(int Nodes, bool HasSites, bool IsAutomatic, Feature[]
 
     public static Mix Of(ulong seed) => Draw(new SimulationRandom(seed).Fork("mix"));
 
-    public static Mix Draw(SimulationRandom random) => new(
-        NodeCounts[random.Next(NodeCounts.Length)], HasSites: random.Chance(0.2), IsAutomatic: random.Chance(0.25),
-        DrawFeatures(random), Some(Enum.GetValues<FaultKind>(), 2 + random.Next(4), random));
+    public static Mix Draw(SimulationRandom random)
+    {
+        var mix = new Mix(
+            NodeCounts[random.Next(NodeCounts.Length)], HasSites: random.Chance(0.2), IsAutomatic: random.Chance(0.25),
+            DrawFeatures(random), Some(Enum.GetValues<FaultKind>(), 2 + random.Next(4), random));
+        return mix with { Features = [.. mix.Features, .. Some(Feature.Feeds, 1, random)] };
+    }
 
     public override string ToString() =>
         $"{Nodes} nodes; {string.Join(", ", ClusterFeatures.Concat(Features.Select(feature => feature.Name)))}; "

@@ -31,9 +31,10 @@ internal sealed class RedisServer : IDisposable
     public int ProcessId => _process.Id;
 
     /// <summary>Starts Redis 8 without persistence, the reference for the RESP listener.</summary>
-    public static async Task<RedisServer> Start(params string[] options)
+    public static Task<RedisServer> Start(params string[] options) => StartAt(FreePorts.Next(), options);
+
+    public static async Task<RedisServer> StartAt(int port, params string[] options)
     {
-        var port = FreePorts.Next();
         var server = await Start(Executable(), port, ["--save", "", "--appendonly", "no", .. options]);
         if (server._process.Log.Contains("Redis version=8.", StringComparison.Ordinal)) return server;
         server.Dispose();

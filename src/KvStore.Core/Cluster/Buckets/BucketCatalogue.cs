@@ -40,6 +40,7 @@ internal sealed partial class BucketCatalogue
         _default = _byName[BucketName.Default];
         Implicit = UndefinedDatabases();
         foreach (var database in Implicit) _byName.Add(database.Name, database);
+        WithFeeds = [.. definitions.Concat(Implicit).Where(bucket => bucket.Feed is not null)];
     }
 
     /// <summary>Returns the catalogue of a new cluster, which contains only the default bucket.</summary>
@@ -59,6 +60,11 @@ internal sealed partial class BucketCatalogue
 
     /// <summary>The buckets that have a size limit.</summary>
     internal ImmutableArray<BucketDefinition> Limited { get; }
+
+    /// <summary>The buckets that have a change feed, including implicit ones.</summary>
+    internal ImmutableArray<BucketDefinition> WithFeeds { get; }
+
+    internal bool HasFeed(BucketName name) => !WithFeeds.IsEmpty && Find(name)?.Feed is not null;
 
     /// <summary>Returns the bucket with this name, or null if none currently exists.</summary>
     public BucketDefinition? Find(BucketName name) =>
@@ -117,6 +123,8 @@ internal sealed partial class BucketCatalogue
         var definition = DefinitionAfter(change, epoch);
         if (definition?.Problem(replicas) is { } problem)
             return new BucketRefusal(BucketProblem.Invalid, $"{problem} Nothing was changed.");
+        if (change.Feed.MaxBytes is not null && definition?.Feed is null)
+            return Refusal(BucketProblem.Invalid, "The bucket has no change feed to limit.", "Say how long it keeps changes.");
         // A database that cannot adopt the new settings is recreated if it is empty. Otherwise its old settings become explicit.
         var unsettled = UnsettledBy(change);
         var gone = Emptied(change).Union(unsettled.Select(database => database.Name).Where(vacant.Contains)).ToList();
@@ -150,6 +158,7 @@ internal sealed partial class BucketCatalogue
                 WhenFull = create.WhenFull,
                 EvictBy = create.EvictBy,
                 SplitBrainProtection = create.SplitBrainProtection ?? database?.SplitBrainProtection ?? false,
+                Feed = FeedAfter(create.Feed, database, create.Quorum, epoch),
             },
         (BucketChange.Alter alter, { } known) => known with
         {
@@ -159,18 +168,29 @@ internal sealed partial class BucketCatalogue
             WhenFull = alter.WhenFull ?? known.WhenFull,
             EvictBy = alter.EvictBy ?? (alter.WhenFull is { } action && action != known.WhenFull ? default : known.EvictBy),
             SplitBrainProtection = alter.SplitBrainProtection ?? known.SplitBrainProtection,
+            Feed = FeedAfter(alter.Feed, known, alter.Quorum, epoch),
         },
         (BucketChange.Empty { Policy: { } policy } empty, { } known) =>
             new(known.Name, epoch, policy, Quorum.OfMajorities(known.Quorum.N, sloppy: policy != BucketPolicy.Strong), null)
             {
                 Placement = empty.Placement ?? known.Placement,
                 SplitBrainProtection = known.SplitBrainProtection,
+                Feed = known.Feed,
             },
         (BucketChange.Empty { Placement: { } placement }, { } known) when placement != known.Placement =>
             known with { Placement = placement },
         (BucketChange.Empty, var known) when !IsImplicit(change.Name) => known,
         _ => null,
     };
+
+    private static FeedSettings? FeedAfter(FeedEdit edit, BucketDefinition? known, Quorum quorum, RingEpoch epoch)
+    {
+        var feed = edit.ApplyTo(known?.Feed, epoch);
+
+        // W falls to 1 and rises again between two reads. The reader would tolerate the loss of a write's only entry.
+        var needsFewerCopies = known is not null && quorum.W < Math.Min(known.Quorum.W, known.Quorum.Majority);
+        return feed is not null && needsFewerCopies ? feed with { Since = epoch } : feed;
+    }
 
     private static ImmutableArray<BucketName> Emptied(BucketChange change) => change switch
     {
@@ -184,7 +204,7 @@ internal sealed partial class BucketCatalogue
         var name = change.Name;
         var known = Find(name);
         if (name.IsReserved && change != FunctionBucket.CreationIn(this) && change != RestoreBucket.CreationIn(this)
-            && change != TableBucket.CreationIn(this))
+            && change != TableBucket.CreationIn(this) && change != ReaderBucket.CreationIn(this))
             return Refusal(
                 BucketProblem.Reserved, $"'{name}' begins with 'kv.'. Such names are reserved.", "Choose another name.");
         if (change is BucketChange.Create && known is not null && !IsImplicit(name))

@@ -8,6 +8,9 @@ namespace KvStore.Core.Buckets;
 /// </summary>
 internal abstract record BucketChange(BucketName Name)
 {
+    /// <summary>The edit of the change feed. Only a creation and an alteration can have one.</summary>
+    public FeedEdit Feed { get; init; }
+
     /// <summary>Creates a bucket.</summary>
     public sealed record Create(BucketName Name, BucketPolicy Policy, Quorum Quorum, TimeSpan? DefaultTtl = null)
         : BucketChange(Name)

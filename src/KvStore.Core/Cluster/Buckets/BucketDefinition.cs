@@ -61,6 +61,9 @@ public sealed record BucketDefinition
     /// <summary>The keys that it evicts first.</summary>
     internal EvictionOrder EvictBy { get; init; }
 
+    /// <summary>Null if it has no change feed.</summary>
+    internal FeedSettings? Feed { get; init; }
+
     /// <summary>Whether any of its keys may be evicted.</summary>
     internal bool IsCache => MaxBytes > 0 && WhenFull == WhenFull.Evict;
 
@@ -141,6 +144,6 @@ public sealed record BucketDefinition
         if (DefaultTtl is { } ttl && (ttl < MinTtl || ttl > MaxTtl || ttl.Ticks % TimeSpan.TicksPerMillisecond != 0))
             return $"A time to live is {MinTtl.TotalSeconds} to {MaxTtl.TotalSeconds} seconds, "
                 + $"in whole milliseconds; this one is {ttl}.";
-        return null;
+        return Feed?.Problem();
     }
 }

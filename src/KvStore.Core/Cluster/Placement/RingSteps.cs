@@ -109,6 +109,11 @@ internal static class RingSteps
             return new BucketRefusal(
                 BucketProblem.Moving, "Partitions are moving. Nothing was changed. Wait until the ring change is done.");
 
+        // A node of the previous release would not list its writes.
+        if (change.Feed.Retention > TimeSpan.Zero && !Version7.HasFeeds(ring.Level))
+            return new BucketRefusal(
+                BucketProblem.Invalid, "A change feed needs cluster version 7. Nothing was changed. Finish the upgrade first.");
+
         change = WithDefaults(ring, change);
         var refusal = ring.Buckets.Apply(change, ring.Epoch.Next(), ring.Replicas, vacant, out var buckets);
         if (refusal is not null)

@@ -87,6 +87,9 @@ internal static class Version7
     /// <summary>Whether a table stays hidden until its restore has finished.</summary>
     public static bool HidesUnfinishedTables(int level) => IsReached(level);
 
+    /// <summary>Whether a bucket can have a change feed.</summary>
+    public static bool HasFeeds(int level) => IsReached(level);
+
     /// <summary>Whether a bucket without split-brain protection is one for which a user has turned it off.</summary>
     public static bool RecordsDeclinedProtection(int level) => IsReached(level);
 

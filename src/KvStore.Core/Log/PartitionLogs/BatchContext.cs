@@ -1,4 +1,5 @@
 using KvStore.Core.Causality;
+using KvStore.Core.Changes;
 using KvStore.Core.Clocks;
 using KvStore.Core.Identity;
 using KvStore.Core.Placement;
@@ -76,6 +77,11 @@ internal sealed class BatchContext(RowDraft rows, in LogView view, LogAgenda age
 
     /// <summary>What the leader logs for the operator once the batch is chosen; null if there is nothing.</summary>
     public List<string>? Warnings { get; private set; }
+
+    /// <summary>The entries for the change lists; null if there are none.</summary>
+    public List<ListedChange>? Changes { get; private set; }
+
+    public void List(BucketName bucket, ChangeEntry entry) => (Changes ??= []).Add(new ListedChange(bucket, entry.Encode()));
 
     public void Warn(string message) => (Warnings ??= []).Add(message);
 

@@ -125,7 +125,7 @@ internal sealed class BatchEvaluation
         var isVerified = agenda.VerifyAt != 0 && agenda.VerifyAt <= wall;
         if (context.Rows.IsEmpty && agenda == _state.Agenda && !isVerified && !context.ClosesSlot) return;
         Batch = LogBatch.Of(
-            context.Rows.ToWrites(),
+            ChangeNote.AppendTo(context.Rows.ToWrites(), context.Changes),
             agenda with
             {
                 Epoch = _view.Ring.Epoch,

@@ -239,6 +239,7 @@ internal sealed class LogMember(LogState state, LogBatch? open, LogOptions optio
     /// <summary>Deletes the rows, the batches and the vote. Invariant 5 takes the place of the promise.</summary>
     public void Erase(RingEpoch since)
     {
+        ListOpenBatch();
         _writer.Add(new LogChange.WriteRows([RowWrite.Delete(RowRange.All)]));
         _writer.Add(new LogChange.DeleteBatches(State.Trimmed.Slot + 1, State.Applied.Slot + 1));
         State = new LogState(since);
@@ -340,9 +341,18 @@ internal sealed class LogMember(LogState state, LogBatch? open, LogOptions optio
     private void SkipTo(LogPosition position)
     {
         Invariant.Check(position.Slot > State.Applied.Slot, "a copy never lowers the applied slot");
+        ListOpenBatch();
         _writer.Add(new LogChange.DeleteBatches(State.Trimmed.Slot + 1, State.Applied.Slot + 1));
         State = State with { Applied = position, Previous = position, Trimmed = position, Accepted = Ballot.None, CopyFrom = [] };
         _open = null;
+    }
+
+    /// <summary>
+    /// This vote may have chosen the batch, so readers of change feeds count on this member's list for its keys.
+    /// </summary>
+    private void ListOpenBatch()
+    {
+        if (_open is not null && ChangeNote.OfAbandoned(_open) is { } note) _writer.Add(new LogChange.WriteRows(note));
     }
 
     /// <summary>Deletes the batches that no member needs, and returns the position of the last deleted one.</summary>

@@ -31,6 +31,9 @@ internal static class RowKeys
     /// <summary>The periods that have decisions of transactions.</summary>
     public static readonly byte[] DecisionPeriods = [PartitionSpace, 0x06];
 
+    /// <summary>Exists only within a batch: see <see cref="PartitionLogs.ChangeNote"/>.</summary>
+    public static readonly byte[] ChangeNote = [PartitionSpace, 0x07];
+
     public static readonly RowRange Decisions = RowRange.WithPrefix([DecisionSpace]);
 
     public static readonly RowRange Outbox = RowRange.WithPrefix([OutboxSpace]);

@@ -1,4 +1,6 @@
+using KvStore.Core.Calls;
 using KvStore.Core.Cells;
+using KvStore.Core.Changes;
 using KvStore.Core.Counting;
 using KvStore.Core.Identity;
 using KvStore.Core.Objects;
@@ -137,6 +139,7 @@ internal sealed class StrongKey
     {
         var rows = batch.Rows;
         var value = Value;
+        if (_bucket.Bucket.Feed is not null) ListChange(batch);
         if (value.Members is not null || LargeCells is not null) value = value with { Members = WritePages(batch) };
         // A tombstone stays for the whole window, even if its change is recorded with another key of the command.
         if (!value.Exists) Replies.ChangedAt = Math.Max(Replies.ChangedAt, batch.Time.RecordTime);
@@ -155,6 +158,19 @@ internal sealed class StrongKey
             batch.SweepBy(dueAt);
         }
         return after.Plus(before.Negated());
+    }
+
+    /// <summary>Call it before the pages are rewritten.</summary>
+    private void ListChange(BatchContext batch)
+    {
+        if (!HasRecord || Value == _stored || StagingKeys.Contains(Name.Span)) return;
+
+        // A consumer has no members to change if it was told that the key is absent, or has not been told of it yet.
+        var wasVisible = !_stored.IsExpiredAt(batch.Time.ExpiryTime) && !RestoredPart.IsUnfinished(_stored.RestoreMark);
+        var members = wasVisible && LargeCells is { } stored && Value.Members is { } changed && HasOwnPages(changed)
+            ? ChangeEntry.MembersBetween(stored, changed.Cells, changed.Type)
+            : null;
+        batch.List(_bucket.Bucket.Name, new ChangeEntry(Name, Value.Version, members));
     }
 
     /// <summary>Gives a large string its own row, unless it is there already. Returns the value for the record.</summary>

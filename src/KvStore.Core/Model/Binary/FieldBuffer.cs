@@ -1,3 +1,4 @@
+using System.Buffers.Binary;
 using System.Text;
 using KvStore.Core.Causality;
 using KvStore.Core.Identity;
@@ -24,6 +25,12 @@ internal sealed class FieldBuffer(int capacity = 64)
     public void Count(long value) => Number((ulong)value);
 
     public void Flag(bool value) => Number(value ? 1u : 0u);
+
+    public void Hash(ulong value)
+    {
+        BinaryPrimitives.WriteUInt64LittleEndian(Room(sizeof(ulong)), value);
+        _length += sizeof(ulong);
+    }
 
     public void Bytes(ReadOnlySpan<byte> value)
     {

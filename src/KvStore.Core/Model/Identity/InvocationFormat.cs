@@ -15,6 +15,9 @@ internal enum InvocationKind
 
     /// <summary>A client's operation on a table, which the receiving node runs.</summary>
     Table,
+
+    /// <summary>A client's operation on a change feed, which the receiving node runs.</summary>
+    Feed,
 }
 
 /// <summary>The first byte of each encoding of a request to a leader. A number is never reused.</summary>
@@ -22,7 +25,7 @@ internal static class InvocationFormat
 {
     public const byte Command = 1, Restore = 0x52, RestoreWithObjects = 0x53, Rows = 0x54, TransactionStep = 0x55;
 
-    public const byte Spanning = 0x56, Evict = 0x57, Table = 0x58;
+    public const byte Spanning = 0x56, Evict = 0x57, Table = 0x58, Feed = 0x59;
 
     /// <summary>The kind of the row request that decides transactions.</summary>
     private const byte Decide = 17;
@@ -41,6 +44,7 @@ internal static class InvocationFormat
         [Spanning, ..] => InvocationKind.Spanning,
         [Evict, ..] => InvocationKind.Evict,
         [Table, ..] => InvocationKind.Table,
+        [Feed, ..] => InvocationKind.Feed,
         _ => InvocationKind.Unknown,
     };
 }

@@ -91,6 +91,12 @@ internal sealed class GetOperation
     {
         effects.Add(new GetEffect.StartTimer(_options.Deadline));
         var beforeReads = effects.Count;
+        foreach (var node in _options.Includes)
+        {
+            if (_preferenceList.Primaries.Contains(node))
+                SendRead(node, effects);
+        }
+
         ReadFromMore(effects);
 
         // The delay depends on the nodes that were just chosen, but the timer starts before they are asked.
@@ -386,7 +392,7 @@ internal sealed class GetOperation
             return;
         }
 
-        var isDone = IsQuorumMet(PrimariesOutstanding());
+        var isDone = IsQuorumMet(PrimariesOutstanding()) && (_confirming || HasIncludedReplies());
 
         // A write has reached only A. This read returns it from A and B, and the next one, from B and C, would not.
         if (isDone && _options.Monotonic)
@@ -408,6 +414,19 @@ internal sealed class GetOperation
 
     /// <summary>Whether a reply, a repair or a newer ring may still complete the read.</summary>
     private bool AwaitsAnything => CountOf(State.Asked) > 0 || _repairing.Count > 0 || _awaitedEpoch > _preferenceList.Epoch;
+
+    private bool HasIncludedReplies()
+    {
+        foreach (var node in _options.Includes)
+        {
+            if (_preferenceList.Primaries.Contains(node) && !HasReplyOf(node))
+                return false;
+        }
+
+        return true;
+    }
+
+    private bool HasReplyOf(NodeId node) => _answers.Exists(known => known.Node == node);
 
     private bool IsQuorumMet(int primariesOutstanding)
     {

@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using KvStore.Core.Health;
 using KvStore.Core.Identity;
 
@@ -36,6 +37,9 @@ internal sealed record ReadOptions
     /// repairs are refused, or take longer than <see cref="ReplaceAfter"/>, so no fault makes it fail.
     /// </summary>
     public bool PrefersMonotonic { get; init; }
+
+    /// <summary>The nodes without whose reply the read is not done, as far as they are primaries.</summary>
+    public ImmutableArray<NodeId> Includes { get; init; } = [];
 
     /// <summary>Tests whether a node is slow. Slow primaries are queried last.</summary>
     public Func<NodeId, bool> IsSlow { get; init; } = static _ => false;

@@ -360,6 +360,7 @@ internal sealed class PendingStores(ReplicaState state, KeyQueues queues, int sm
         var wasDamaged = state.ClearDamage(pending.Key);
         var held = pending.StoredState!;
         var next = pending.Storing!;
+        var cells = next.Cells;
         var pages = ToStoredForm(pending, ref next, wasDamaged, taken);
         pending.Storing = next;
         state.Tree.Update(pending.Key, held.Hash, next.Hash);
@@ -368,6 +369,7 @@ internal sealed class PendingStores(ReplicaState state, KeyQueues queues, int sm
         {
             Before = wasDamaged ? null : held,
             Pages = pages,
+            ChangedCells = cells,
             AwaitsLogged = !pending.IsMintReported && pending.HasCoordinatedCall,
         };
     }

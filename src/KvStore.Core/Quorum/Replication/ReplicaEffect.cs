@@ -38,6 +38,9 @@ internal abstract record ReplicaEffect
 
         /// <summary>The changes to a large object's pages, written in the same batch.</summary>
         public PageBatch? Pages { get; init; }
+
+        /// <summary>The new cells while they still share their unchanged pages with those of <see cref="Before"/>.</summary>
+        public CellMap ChangedCells { get; init; } = CellMap.None;
     }
 
     /// <summary>Run this fetch. Call OnFetchSlow periodically, and finally OnFetched or OnFetchFailed.</summary>

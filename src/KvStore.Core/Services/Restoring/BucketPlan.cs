@@ -40,22 +40,25 @@ internal sealed record BucketPlan(ImmutableArray<BucketChange> Changes, string? 
         // The bucket of an older backup gets the protection, as it would have in an upgrade.
         var wantsProtection = saved.SplitBrainProtection || !Version7.RecordsDeclinedProtection(savedVersion);
         var protection = saved.IsStrong ? default(bool?) : wantsProtection;
+        var feed = new FeedEdit(saved.Feed?.Retention, saved.Feed?.MaxBytes);
         if (found is null)
         {
-            var create = new BucketChange.Create(name, saved.Policy, quorum, saved.DefaultTtl);
+            var create = new BucketChange.Create(name, saved.Policy, quorum, saved.DefaultTtl) { Feed = feed };
             return new BucketPlan([create with { Placement = saved.Placement, SplitBrainProtection = protection }], warning);
         }
 
-        var alter = new BucketChange.Alter(name, quorum, saved.DefaultTtl) { SplitBrainProtection = protection };
+        var alter = new BucketChange.Alter(name, quorum, saved.DefaultTtl) { SplitBrainProtection = protection, Feed = feed };
+        var changesFeed = feed.ApplyTo(found.Feed, ring.Epoch) != found.Feed;
+
         // Unlike a plain emptying, a change that names the policy is refused if a client has written meanwhile.
         if (found.Policy != saved.Policy || found.Placement != saved.Placement)
         {
             var renewal = new BucketChange.Empty(name) { Placement = saved.Placement, Policy = saved.Policy };
-            return new BucketPlan(saved.IsStrong ? [renewal] : [renewal, alter], warning);
+            return new BucketPlan(saved.IsStrong && !changesFeed ? [renewal] : [renewal, alter], warning);
         }
 
         var changesProtection = protection is { } wanted && wanted != found.SplitBrainProtection;
-        var differs = found.Quorum != quorum || found.DefaultTtl != saved.DefaultTtl || changesProtection;
+        var differs = found.Quorum != quorum || found.DefaultTtl != saved.DefaultTtl || changesProtection || changesFeed;
         return new BucketPlan(differs ? [alter] : [], warning);
     }
 }

@@ -1,5 +1,6 @@
 using System.Security.Cryptography.X509Certificates;
 using KvStore.Core.Accounts;
+using KvStore.Http.Contracts;
 using KvStore.Http.Contracts.Accounts;
 using KvStore.Node;
 using KvStore.Node.RingOwner;
@@ -66,7 +67,7 @@ internal static class AccountResponses
     public static bool IsUsable(KvNode node, AccessKey key) =>
         node.Settings.Cluster.Secret is { Length: > 0 } secret && key.Decrypt(secret) is not null;
 
-    public static string? Instant(long seconds) => KeyEndpoints.Instant(seconds * 1000);
+    public static string? Instant(long seconds) => ApiTime.Of(seconds * 1000);
 
     /// <summary>Returns why a change would separate the nodes, or null. Without a majority, nobody could undo it.</summary>
     public static string? WhyCutsOffNodes(KvNode node, AccountChange change)

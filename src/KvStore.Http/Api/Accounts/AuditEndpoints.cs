@@ -1,4 +1,5 @@
 using System.Globalization;
+using KvStore.Http.Contracts;
 using KvStore.Http.Contracts.Accounts;
 using KvStore.Node;
 using KvStore.Node.Accounts;
@@ -54,7 +55,7 @@ internal static class AuditEndpoints
     }
 
     private static AuditResponse.Entry Shown(AuditEntry entry) => new(
-        Time: KeyEndpoints.Instant(entry.Time.ToUnixTimeMilliseconds()),
+        Time: ApiTime.Of(entry.Time.ToUnixTimeMilliseconds()),
         Account: entry.Account,
         Address: entry.Address,
         Port: entry.Port,

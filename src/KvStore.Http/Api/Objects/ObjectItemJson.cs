@@ -25,20 +25,6 @@ internal static class ObjectItemJson
     /// </summary>
     private const int MaxTokens = 20 * MaxItems;
 
-    public static ObjectItem Of(Member member, ObjectType type) => type switch
-    {
-        ObjectType.Hash => new ObjectItem { Field = new(member.Name), Value = new(member.Value) },
-        ObjectType.List => new ObjectItem { Value = new(member.Value) },
-        ObjectType.Set => new ObjectItem { Member = new(member.Name) },
-        ObjectType.Array => new ObjectItem { Index = ArrayCells.TextOf(ArrayCells.IndexOf(member)), Value = new(member.Value) },
-        ObjectType.Stream => new ObjectItem
-        {
-            Id = Encoding.ASCII.GetString(member.Name.Span),
-            Fields = [.. StreamPages.FieldsOf(member).Chunk(2).Select(FieldOf)],
-        },
-        _ => new ObjectItem { Member = new(member.Name), Score = new(member.Score) },
-    };
-
     /// <exception cref="BadHttpRequestException">The body is not a list of items of this type.</exception>
     public static Member[] Read(ReadOnlyMemory<byte> body, ObjectType type)
     {
@@ -74,8 +60,6 @@ internal static class ObjectItemJson
         }
     }
 
-    private static ObjectItem.EntryField FieldOf(ReadOnlyMemory<byte>[] pair) => new(new(pair[0]), new(pair[1]));
-
     private static Member MemberOf(JsonElement item, ObjectType type) => (type, item.GetPropertyCount()) switch
     {
         (ObjectType.Hash, 2) => new Member(BytesOf(item.GetProperty("field")), BytesOf(item.GetProperty("value"))),
@@ -95,7 +79,7 @@ internal static class ObjectItemJson
     {
         var text = "TEXT"u8.ToArray();
         var member = new Member(text, type == ObjectType.SortedSet ? Score.Write(1) : text);
-        var example = JsonSerializer.Serialize(Of(member, type), ApiJson.Options);
+        var example = JsonSerializer.Serialize(ObjectItem.Of(member, type), ApiJson.Options);
         return new BadHttpRequestException(
             $$"""The body must be JSON like {"items":[{{example}}]}, with 1 to {{MaxItems}} items.""");
     }

@@ -93,8 +93,8 @@ internal static class ObjectPages
 
     private static IResult Show(MemberPage page, string? next)
     {
-        var items = page.Members.Select(member => ObjectItemJson.Of(member, page.Type));
-        var body = new ObjectPageResponse(page.Type.Name(), page.Size, KeyEndpoints.Instant(page.ExpiresAt), [.. items], next);
+        var items = page.Members.Select(member => ObjectItem.Of(member, page.Type));
+        var body = new ObjectPageResponse(page.Type.Name(), page.Size, ApiTime.Of(page.ExpiresAt), [.. items], next);
         return Results.Bytes(JsonSerializer.SerializeToUtf8Bytes(body, ApiJson.Escaping), ValueResponses.Json);
     }
 }

@@ -68,6 +68,7 @@ internal sealed class ApiOperation(RouteEndpoint route)
     /// <summary>Returns the subject of the path. The routes on a bucket's keys join those of the default bucket.</summary>
     private string Tag() => route.RoutePattern.RawText!.Split('/') switch
     {
+        [_, "v1", "buckets", _, "changes", ..] => "changes",
         [_, "v1", "buckets", _, var kind, _] => kind,
         [_, "v1", var subject, ..] => subject,
         _ => "node",

@@ -23,6 +23,7 @@ internal sealed class LinkDispatcher
     private volatile IActorRef? _announcements;
     private volatile IActorRef? _pauses;
     private volatile IActorRef? _latches;
+    private volatile IActorRef? _changeLists;
     private volatile IActorRef? _clusterJoin;
     private volatile IActorRef? _storage;
     private volatile ReplicaTable? _table;
@@ -99,6 +100,12 @@ internal sealed class LinkDispatcher
         set => _latches = value;
     }
 
+    public IActorRef? ChangeLists
+    {
+        get => _changeLists;
+        set => _changeLists = value;
+    }
+
     public IActorRef? Hints
     {
         get => _hints;
@@ -161,6 +168,7 @@ internal sealed class LinkDispatcher
         NodeProtocol.HintQuotaRequest or NodeProtocol.RangeDirty or NodeProtocol.FindHints => Hints,
         LogProtocol.FindOldestReservation => Decisions,
         PauseProtocol.PauseWrites => Pauses,
+        ChangeListProtocol.ListChanges => ChangeLists,
         ReportProtocol.AskReport => Supervisor,
         NodeProtocol.BootstrapRequest => ClusterJoin,
         NodeProtocol.RingLogEnvelope or NodeProtocol.AskEpoch or ReplicaProtocol.ReplicaFilled

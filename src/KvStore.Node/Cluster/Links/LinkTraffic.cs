@@ -107,6 +107,7 @@ internal static class LinkTraffic
         ClientProtocol.StrongKeyRequest strong => new ClientProtocol.StrongKeyDone(strong.Request, FailedOutcome(wasSent)),
         LogProtocol.RelayedRequest relayed => Refuse(relayed.Request, node, refusal, wasSent),
         PauseProtocol.PauseWrites => new PauseProtocol.PauseChecked(IsIntact: false),
+        ChangeListProtocol.ListChanges => new ChangeListProtocol.ChangesListed(Page: null),
         LatchProtocol.LatchUpdate update => update.GrantedBy(node),
         ReportProtocol.AskReport => new ReportProtocol.Reported(null),
         _ => null,

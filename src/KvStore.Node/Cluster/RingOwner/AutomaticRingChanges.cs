@@ -22,8 +22,12 @@ internal sealed class AutomaticRingChanges(
     RingOwnerContext context, RingLog rings, MoveCoordinator moves, MemberView members, RingProposals proposals,
     ActorSystem system, ILoggingAdapter log)
 {
+    /// <summary>The time for which leaving nodes stay after their last move, if a bucket has a change feed.</summary>
+    private static readonly TimeSpan ReadersFinishWithin = TimeSpan.FromSeconds(10);
+
     private readonly ITimeProvider _clock = system.Scheduler;
     private TimeSpan? _steppedAt;
+    private TimeSpan? _movedAt;
     private RingEpoch _seenEpoch;
     private TimeSpan _seenSince;
     private bool _hasWarnedOfAddress;
@@ -74,10 +78,18 @@ internal sealed class AutomaticRingChanges(
     {
         var effects = new List<MoveEffect>();
         moves.Observe(_clock.MonotonicClock, context.LongestRoundTrip());
-        moves.MayEnd = rings.Current is { } ring && RingSteps.CanSettle(ring)
+        moves.MayEnd = rings.Current is { } ring && IsReadyToSettle(ring)
             && StalledChange.MayEnd(ring, node => !members.IsUnsuspected(node), members.DescriptionOf);
         step(effects);
         foreach (var effect in effects) Perform(effect);
+    }
+
+    /// <summary>A reader that has not finished the lists of two leaving nodes would have to start again.</summary>
+    private bool IsReadyToSettle(Ring ring)
+    {
+        _movedAt = RingSteps.CanSettle(ring) ? _movedAt ?? _clock.MonotonicClock : null;
+        var takesLists = !ring.Buckets.WithFeeds.IsEmpty && ring.Members.Any(member => member.Status == RingMemberStatus.Leaving);
+        return _clock.MonotonicClock - _movedAt >= (takesLists ? ReadersFinishWithin : TimeSpan.Zero);
     }
 
     private void Perform(MoveEffect move)

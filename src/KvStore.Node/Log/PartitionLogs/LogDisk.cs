@@ -60,8 +60,13 @@ internal sealed class LogDisk(LogContext context, StorageOutbox storage, Partiti
         Span<byte> buffer = stackalloc byte[KeyBufferBytes];
         for (var i = 0; i < store.Changes.Count; i++) Add(store.Changes[i], writes, buffer);
         writes.Add(new(Keys.State, store.State?.Encode()));
-        if (outbox is not null) outbox.End(ticket, store.Synced);
-        else storage.Add(new StorageProtocol.Commit(ticket, writes.Listed!, store.Synced) { UsesReserve = true });
+        var changes = ChangeNote.In(store);
+        if (outbox is not null) outbox.End(ticket, store.Synced, changes);
+        else storage.Add(new StorageProtocol.Commit(ticket, writes.Listed!, store.Synced)
+        {
+            UsesReserve = true,
+            Changes = changes,
+        });
     }
 
     /// <summary>

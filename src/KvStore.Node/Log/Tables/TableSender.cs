@@ -6,13 +6,10 @@ using KvStore.Core.PartitionLogs;
 using KvStore.Core.Routing;
 using KvStore.DynamoDb.Tables.Calls;
 using KvStore.DynamoDb.Tables.Transactions;
-using KvStore.Node.Actors;
-using KvStore.Node.Addresses;
 using KvStore.Node.Calls;
 using KvStore.Node.RingOwner;
 using KvStore.Node.Routing;
 using KvStore.Node.Sending;
-using KvStore.Transport.Loop;
 using KvStore.Wire;
 
 namespace KvStore.Node.Tables;
@@ -66,8 +63,9 @@ internal sealed class TableSender(RequestContext context, RequestSender sender, 
         try
         {
             var kind = session is null ? RequestKind.IdempotentTableCall : RequestKind.RecordedTableCall;
-            var pending = new PendingTableCall(sender, kind, deadline);
-            var reply = await pending.Run(new(id, key, encoded, deadline - Now) { Settled = session?.Settled ?? 0 });
+            var pending = new PendingInternalRequest(sender, kind, deadline);
+            var reply = await pending.Run(
+                new ClientProtocol.RunCommand(id, key, encoded, deadline - Now) { Settled = session?.Settled ?? 0 });
             if (reply is ClientProtocol.CommandDone { Result: RequestResult.Done } done) return new CallReply(done.Answer);
             throw pending.MayHaveRun
                 ? TableFailures.Unknown()
@@ -100,7 +98,7 @@ internal sealed class TableSender(RequestContext context, RequestSender sender, 
         {
             var key = PartitionKeys.Of(partition, PartitionCount);
             var pending = new PendingNearbyRead(sender, deadline - budget, member, context.IsHealthy);
-            var answer = await pending.Run(new(NearbyRead.Request, key, call.Encode(), budget));
+            var answer = await pending.Run(new ClientProtocol.RunCommand(NearbyRead.Request, key, call.Encode(), budget));
             if (answer is ClientProtocol.CommandDone { Result: RequestResult.Done } done
                 && new CallReply(done.Answer) is { Outcome: CallOutcome.Done or CallOutcome.FilterTooCostly } reply)
                 return reply;
@@ -111,12 +109,8 @@ internal sealed class TableSender(RequestContext context, RequestSender sender, 
     private Task Delay(TimeSpan pause) =>
         pause > TimeSpan.Zero ? new PendingReply(context.Alarms, sender.Queue, pause).Reply : Task.CompletedTask;
 
-    private Task<object> Ask(IActorRef recipient, object request, TimeSpan timeout)
-    {
-        var pending = new PendingReply(context.Alarms, sender.Queue, timeout);
-        recipient.Tell(request, pending.Address);
-        return pending.Reply;
-    }
+    private Task<object> Ask(IActorRef recipient, object request, TimeSpan timeout) =>
+        PendingReply.Ask(context.Alarms, sender.Queue, recipient, request, timeout);
 
     /// <summary>Answers a read if there are no tables. Returns null once the bucket exists, which other calls create.</summary>
     private async Task<CallReply?> ReplyWithoutBucket(TableCall call, TimeSpan deadline)
@@ -148,41 +142,6 @@ internal sealed class TableSender(RequestContext context, RequestSender sender, 
             var reply = await Ask(context.RingOwner, change, deadline - Now);
             if (context.Ring.Buckets.Find(TableBucket.Name) is not null) return;
             if (!await Pause(attempts, deadline)) throw TableFailures.NoBucket((reply as RingCommands.Answered)?.Message);
-        }
-    }
-
-    /// <summary>
-    /// Completes a task with the first message, or with an alarm after the timeout. The task continues in a
-    /// work item of its own: outside the replying actor, but without leaving the event loop.
-    /// </summary>
-    private sealed class PendingReply : IReplyHandler, IThreadPoolWorkItem
-    {
-        private readonly TaskCompletionSource<object> _reply = new();
-        private readonly Alarms _alarms;
-        private readonly IWorkQueue _queue;
-        private Alarm? _timeout;
-        private object? _message;
-
-        public PendingReply(Alarms alarms, IWorkQueue queue, TimeSpan timeout)
-        {
-            _alarms = alarms;
-            _queue = queue;
-            Address = new ReplyAddress(this);
-            alarms.Set(ref _timeout, timeout, Address);
-        }
-
-        public Task<object> Reply => _reply.Task;
-
-        public IActorRef Address { get; }
-
-        void IThreadPoolWorkItem.Execute() => _reply.SetResult(_message!);
-
-        public void OnReply(object reply)
-        {
-            var isFirst = Interlocked.CompareExchange(ref _message, reply, null) is null;
-            if (!isFirst) return;
-            _alarms.Cancel(_timeout);
-            _queue.Post(this);
         }
     }
 }

@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using Akka.Actor;
 using KvStore.Core.Calls;
 using KvStore.Core.Causality;
@@ -30,6 +31,8 @@ internal sealed class ClientRead(
     protected override bool IsUse => !get.IsInspection;
 
     protected override bool PrefersMonotonic => true;
+
+    protected override ImmutableArray<NodeId> Includes => get.Includes ?? [];
 
     /// <summary>Records a read in the metrics, and returns the reply to its client.</summary>
     public static IWireMessage Conclude(

@@ -62,6 +62,9 @@ internal abstract class ReadDriver(RequestContext context, PreferenceList prefer
     /// <inheritdoc cref="ReadOptions.PrefersMonotonic"/>
     protected virtual bool PrefersMonotonic => false;
 
+    /// <inheritdoc cref="ReadOptions.Includes"/>
+    protected virtual ImmutableArray<NodeId> Includes => [];
+
     /// <summary>The largest state for which memory is reserved; 0 for no limit.</summary>
     protected abstract int MaxBytes { get; }
 
@@ -158,6 +161,7 @@ internal abstract class ReadDriver(RequestContext context, PreferenceList prefer
             Nearest = context.Self,
             Monotonic = monotonic,
             PrefersMonotonic = PrefersMonotonic,
+            Includes = Includes,
             IsSlow = context.IsSlow,
             Distances = context.Peers.Distances,
         };

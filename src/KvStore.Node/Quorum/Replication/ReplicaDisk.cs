@@ -4,6 +4,7 @@ using KvStore.Core.AntiEntropy;
 using KvStore.Core.Buckets;
 using KvStore.Core.Causality;
 using KvStore.Core.Cells;
+using KvStore.Core.Changes;
 using KvStore.Core.Coordination;
 using KvStore.Core.Hints;
 using KvStore.Core.Identity;
@@ -37,6 +38,7 @@ internal sealed class ReplicaDisk(ReplicaContext context, PartitionId partition,
     private readonly SortedDictionary<long, ReplicaEffect> _unsynced = [];
     private readonly Dictionary<long, (StorageProtocol.Scan Request, HashTree Tree)> _scans = [];
     private readonly List<StorageProtocol.DataWrite> _batch = [];
+    private readonly List<ListedChange> _changes = [];
     private readonly SortedRun _run = new();
     private long _lastTag;
     private bool _lastReadMissedCache;
@@ -135,14 +137,30 @@ internal sealed class ReplicaDisk(ReplicaContext context, PartitionId partition,
         var before = store.Before ?? SiblingSet.Empty;
         var keepsDueEntry = DueKey.AreEqual(store.Key, before, store.Set);
         _hasPart |= PartKeys.IsRecord(store.Key);
+        if (context.Ring.Buckets.HasFeed(store.Key.Bucket)) ListChange(store);
         if (keepsDueEntry && _batch.Count == 0 && !_hasPart && IsOneSmallRecord(store))
         {
             Span<byte> key = stackalloc byte[DataKeys.StateSize(store.Key)];
             DataKeys.WriteState(key, partition, store.Key);
-            slot.Pass.Storage.Commit(TicketOf(store.Ticket.Value, store.AwaitsLogged), key, store.Set, derived);
+            slot.Pass.Storage.Commit(TicketOf(store.Ticket.Value, store.AwaitsLogged), key, store.Set, derived, TakeChanges());
             context.Disk.LargeValues.Record(store.Key, bytes: 0);
         }
         else StoreRecords(store, derived, DueKey.Of(store.Key, before), DueKey.Of(store.Key, store.Set));
+    }
+
+    private void ListChange(ReplicaEffect.Store store)
+    {
+        var now = slot.Pass.Time.Now;
+        if (ChangeEntry.OfStore(store.Key.Key, store.Before, store.Set, store.ChangedCells, now) is { } entry)
+            _changes.Add(new ListedChange(store.Key.Bucket, entry.Encode()));
+    }
+
+    private ListedChange[]? TakeChanges()
+    {
+        if (_changes.Count == 0) return null;
+        ListedChange[] changes = [.. _changes];
+        _changes.Clear();
+        return changes;
     }
 
     private void StoreRecords(ReplicaEffect.Store store, StorageProtocol.DataWrite[] derived, DueKey? wasDue, DueKey? due)
@@ -162,13 +180,16 @@ internal sealed class ReplicaDisk(ReplicaContext context, PartitionId partition,
         }
         _run.Add(store);
         if (store.HasMoreInBatch) return;
-        var isTable = _run.End() >= context.Options.IngestedFromKeys && !_hasPart;
+
+        // A table becomes visible on its own, so a crash could leave it without its entries in the change lists.
+        var isTable = _run.End() >= context.Options.IngestedFromKeys && !_hasPart && _changes.Count == 0;
 
         // A table and the tree's changes are not written atomically. The table writer deletes the mark meanwhile.
         if (isTable && TreeMark() is { } mark) _batch.Add(mark);
         var commit = new StorageProtocol.Commit(TicketOf(store.Ticket.Value, store.AwaitsLogged), _batch.ToArray(), _hasPart)
         {
             UsesReserve = true,
+            Changes = TakeChanges(),
         };
         _hasPart = false;
         Send(isTable ? new TableWriterActor.TableCommit(partition, commit) : commit);

@@ -18,12 +18,12 @@ namespace KvStore.Node.Clients;
 /// <param name="accounts">Checks the credentials.</param>
 /// <param name="coordinator">The actor that runs the requests.</param>
 /// <param name="newQueue">Returns the queue in which one client's requests wait for their turns.</param>
-/// <param name="tables">Runs the operations on tables.</param>
+/// <param name="operations">Runs the operations on tables and change feeds.</param>
 /// <param name="requests">Counts the outcomes of the requests that it forwards.</param>
 /// <param name="settings">Has the passwords that apply without TLS.</param>
 internal sealed class ClientLogins(
-    Authenticator accounts, IActorRef coordinator, Func<ClientQueue> newQueue, IClientTables tables, PortRequests requests,
-    NodeSettings settings)
+    Authenticator accounts, IActorRef coordinator, Func<ClientQueue> newQueue, IClientOperations operations,
+    PortRequests requests, NodeSettings settings)
 {
     public const string PortName = "remoting";
 
@@ -57,7 +57,7 @@ internal sealed class ClientLogins(
             : origin.Peer.Kind == PeerKind.Node ? new LoginResult(Login.Node)
             : await accounts.LogIn(caller);
         if (result.Login is not { } login) return (null, result);
-        return (new ClientSession(newQueue(), tables, requests, new ClientGuard(login, caller, accounts.Audit)), result);
+        return (new ClientSession(newQueue(), operations, requests, new ClientGuard(login, caller, accounts.Audit)), result);
     }
 
     /// <summary>

@@ -35,7 +35,8 @@ internal static class ClientRules
         GetRing or AnnouncementProtocol.Watch { Ends: true } => Need(login, Access.Of(Role.Read)),
         // The end of a page may be any key, so it cannot be filtered.
         ListKeys { Stored: not null } states => Need(login, Access.InBucket(Role.Read, states.Bucket).As("SCAN"))
-            ?? Need(login, Access.ToWholeBucket(Role.Read, states.Bucket).As("GET")),
+            ?? Need(login, Access.ToWholeBucket(Role.Read, states.Bucket).As("GET"))
+            ?? Need(login, Access.ToWholeBucket(Role.Read, states.Bucket).As("DUMP")),
         ListKeys list => Need(login, Access.InBucket(Role.Read, list.Bucket).As("SCAN")),
         AnnouncementProtocol.Watch { Interest: { Kind: InterestKind.Key } watched } =>
             Need(login, Access.ToKey(Role.Read, watched.Bucket, watched.Name.Span).As("GET")),
@@ -97,8 +98,8 @@ internal static class ClientRules
     {
         if (run.Kind == InvocationKind.Restore) return Need(login, Access.Of(Role.Admin));
         if (run.Kind == InvocationKind.Rows) return RefusalOfRows(login, run);
-        // The right for the table is checked when the request has been parsed.
-        if (run.Kind == InvocationKind.Table) return Need(login, Access.Of(Role.Read));
+        // The right for a table or a change feed is checked by the code that parses the request.
+        if (run.Kind is InvocationKind.Table or InvocationKind.Feed) return Need(login, Access.Of(Role.Read));
         var command = run.Kind == InvocationKind.Spanning ? run.Invocation[1..] : run.Invocation;
         if (CommandRights.Authorize(login.Rights, login.Account, run.Key, command, out var toSend) is { } refusal)
             return refusal.Denial == Denial.None ? refusal.Message : DenialText.OfRequest(refusal.Message);

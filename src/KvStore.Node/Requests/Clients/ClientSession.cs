@@ -12,10 +12,10 @@ namespace KvStore.Node.Clients;
 /// Thread-safe.
 /// </summary>
 /// <param name="queue">The client's queue.</param>
-/// <param name="tables">Runs its operations on tables.</param>
+/// <param name="operations">Runs its operations on tables and change feeds.</param>
 /// <param name="requests">Counts the outcomes.</param>
 /// <param name="guard">The client's rights; null for the client in the node's own actor system, which needs no login.</param>
-internal sealed class ClientSession(ClientQueue queue, IClientTables tables, PortRequests requests, ClientGuard? guard)
+internal sealed class ClientSession(ClientQueue queue, IClientOperations operations, PortRequests requests, ClientGuard? guard)
 {
     /// <summary>Is cancelled when the client's login is revoked.</summary>
     public CancellationToken Revoked => guard?.Login.Revoked ?? CancellationToken.None;
@@ -34,8 +34,8 @@ internal sealed class ClientSession(ClientQueue queue, IClientTables tables, Por
         var tally = request is ClientProtocol.IClientRequest ? TallyOf(requests, request) : null;
         var replyTo = new ClientReply(client, tally, bytes);
         var allowed = guard is null ? request : guard.Authorize(request, replyTo);
-        if (allowed is ClientProtocol.RunCommand { Kind: InvocationKind.Table } call)
-            tables.Start(call, guard?.Login ?? Login.Node, guard?.Caller, replyTo);
+        if (allowed is ClientProtocol.RunCommand { Kind: InvocationKind.Table or InvocationKind.Feed } call)
+            operations.Start(call, guard?.Login ?? Login.Node, guard?.Caller, replyTo);
         else if (allowed is not null) queue.Submit(allowed, replyTo);
     }
 

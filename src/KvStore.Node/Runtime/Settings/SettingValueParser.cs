@@ -94,6 +94,25 @@ internal static partial class SettingValueParser
             : null;
     }
 
+    /// <summary>Parses a duration, which is in seconds unless it has a unit. Returns null for any other text.</summary>
+    public static TimeSpan? Duration(string text)
+    {
+        var parts = Form().Match(text).Groups;
+        var name = parts["unit"].Value.ToLowerInvariant();
+        var unit = Units.GetValueOrDefault(name, name) switch
+        {
+            "ms" => TimeSpan.FromMilliseconds(1),
+            "s" or "" => TimeSpan.FromSeconds(1),
+            "m" => TimeSpan.FromMinutes(1),
+            "h" => TimeSpan.FromHours(1),
+            "d" => TimeSpan.FromDays(1),
+            _ => TimeSpan.Zero,
+        };
+        var isNumber = double.TryParse(
+            parts["number"].Value, NumberStyles.AllowDecimalPoint, CultureInfo.InvariantCulture, out var count);
+        return isNumber && unit > TimeSpan.Zero && count < TimeSpan.MaxValue / unit ? unit * count : null;
+    }
+
     /// <summary>Returns whether the text may be a number, a duration, a size or a flag, in any unit.</summary>
     public static bool IsQuantity(string text) =>
         Flag(text) is not null || Form().IsMatch(text) || Words.Contains(text.Trim().ToLowerInvariant());

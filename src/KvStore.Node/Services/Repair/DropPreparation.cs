@@ -128,6 +128,10 @@ internal sealed class DropPreparation
         }
         if (_ranges.Exists(static lost => lost.ReachesNodeRecords)) RewriteNodeRecords(batch);
         _context.Disk.Store.Write(batch, new WriteOptions { Durability = Durability.Group }).ThrowIfRefused();
+
+        // After a restart, nothing else would show that a list has lost its last records.
+        if (_ranges.Exists(static lost => lost.ReachesChangeLists))
+            _context.Storage.Tell(new StorageProtocol.LoseChangeLists(), ActorRefs.NoSender);
         return true;
     }
 

@@ -9,6 +9,8 @@ namespace KvStore.Node.Repair;
 /// <summary>The parts of a node that healing and scrubbing use.</summary>
 internal sealed record RepairContext(ClusterContext Node, IActorRef Replicas, IActorRef Logs, IActorRef RingOwner)
 {
+    public IActorRef Storage { get; init; } = ActorRefs.Nobody;
+
     public NodeDisk Disk => Node.Disk;
 
     public Ring Ring => Node.Ring.Value!;

@@ -25,7 +25,8 @@ namespace KvStore.Node.TableApi;
 /// Serves .NET clients with the operations of the DynamoDB port. Thread-safe.
 /// <para>Invariant: the attempts of a write have one token at every node, so the write is applied once.</para>
 /// </summary>
-internal sealed class ClientTables(ITableService tables, ClientSender clients, AdmissionGate gate, AuditLog audit) : IClientTables
+internal sealed class ClientTables(ITableService tables, ClientSender clients, AdmissionGate gate, AuditLog audit)
+    : IClientOperations
 {
     private readonly TableAdmission _admission = new(gate, clients.Failures.Queue);
 

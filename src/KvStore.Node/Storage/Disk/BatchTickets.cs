@@ -1,5 +1,7 @@
 using Akka.Actor;
+using KvStore.Core.Identity;
 using KvStore.Node.Actors;
+using KvStore.Node.Changes;
 
 namespace KvStore.Node.Disk;
 
@@ -11,9 +13,16 @@ internal sealed class BatchTickets
 {
     private readonly List<(StorageProtocol.WriteTicket Ticket, CommitGroup? Group)> _tickets = [];
 
+    /// <summary>The ends that the change lists have with this batch.</summary>
+    public List<(BucketName Bucket, ListEnd End)> ListEnds { get; } = [];
+
     public void Add(StorageProtocol.WriteTicket ticket, CommitGroup? group = null) => _tickets.Add((ticket, group));
 
-    public void Clear() => _tickets.Clear();
+    public void Clear()
+    {
+        _tickets.Clear();
+        ListEnds.Clear();
+    }
 
     public void ReplyLogged(MessageBatcher replies, bool awaitsSync)
     {

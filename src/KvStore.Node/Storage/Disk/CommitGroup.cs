@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using Akka.Actor;
+using KvStore.Core.Changes;
 using KvStore.Core.Identity;
 using KvStore.Node.Actors;
 using KvStore.Node.Addresses;
@@ -36,6 +37,9 @@ internal sealed class CommitGroup(
     /// <summary>Whether any member needs a sync regardless of the sync setting.</summary>
     public bool Synced { get; init; }
 
+    /// <summary>Whether any member has entries for the change lists.</summary>
+    public bool HasChanges { get; init; }
+
     /// <summary>Set if the shard inserts the records into the memtable.</summary>
     public DeferredInsertion? Insertion { get; private set; }
 
@@ -71,7 +75,7 @@ internal sealed class CommitGroup(
         foreach (var member in members)
         {
             var own = new WriteTicket(member.Writer, member.WriterId, ticket.Generation, member.Tag, member.WantsLogged);
-            commits.Add(new Commit(own, writes[start..member.End], Synced) { UsesReserve = true });
+            commits.Add(new Commit(own, writes[start..member.End], Synced) { UsesReserve = true, Changes = member.Changes });
             start = member.End;
         }
         return commits;
@@ -94,6 +98,9 @@ internal sealed class CommitGroup(
     /// <summary>One commit. <c>End</c> is the number of the group's records up to its last one.</summary>
     public readonly record struct Member(IActorRef Writer, long WriterId, long Tag, int End, bool WantsLogged)
     {
+        /// <inheritdoc cref="Commit.Changes"/>
+        public ListedChange[]? Changes { get; init; }
+
         public PartitionId Partition => ((HostedAddress)Writer).Partition;
     }
 

@@ -11,6 +11,7 @@ using KvStore.Core.Identity;
 using KvStore.Core.Replication;
 using KvStore.Data;
 using KvStore.Node.Actors;
+using KvStore.Node.Changes;
 using KvStore.Node.Memory;
 using KvStore.Node.Settings;
 using KvStore.Storage;
@@ -136,6 +137,11 @@ internal sealed class NodeDisk : IExtension
 
     internal LogHealthTable LogHealth { get; } = new();
 
+    internal ChangeLists ChangeLists { get; private set; } = null!;
+
+    /// <summary>The machine's time, in milliseconds since 1970.</summary>
+    internal long WallMilliseconds => _system.Scheduler.Now.ToUnixTimeMilliseconds();
+
     internal ForkCheckpoints Forks { get; private set; } = null!;
 
     internal SpaceWait SpaceWait { get; private set; } = null!;
@@ -188,6 +194,7 @@ internal sealed class NodeDisk : IExtension
         var startedAt = scheduler.Now;
         var started = scheduler.HighResMonotonicClock;
         _data.Marks.UseClock(() => startedAt + (scheduler.HighResMonotonicClock - started));
+        ChangeLists = new ChangeLists(store, _data.StartNumber);
         Forks = new ForkCheckpoints(startup.FileSystem, settings.Storage.Directory);
         SpaceWait = new SpaceWait(_system, settings.Storage.Directory);
         _gauges = StorageMetrics.Observe(this);

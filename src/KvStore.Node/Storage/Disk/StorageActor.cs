@@ -1,7 +1,9 @@
 using Akka.Actor;
 using Akka.Event;
+using KvStore.Core.Changes;
 using KvStore.Data;
 using KvStore.Node.Actors;
+using KvStore.Node.Changes;
 using KvStore.Node.Counting;
 using KvStore.Node.Listing;
 using KvStore.Storage;
@@ -38,8 +40,9 @@ internal sealed class StorageActor : UntypedActor, IWithTimers
     private readonly IActorRef _self = Context.Self;
     private readonly DiskReaders _readers;
     private readonly long _generation;
-    private readonly Progress _progress = new(new OperationTimer(Context.System.Scheduler));
+    private readonly Progress _progress;
     private readonly WriteBatch _gathered = new();
+    private readonly GatheredChanges _changes;
     private readonly MessageBatcher _loggedReplies = new();
     private readonly Queue<BatchTickets> _submittedTickets = new();
     private readonly Queue<Settling> _settling = new();
@@ -58,6 +61,8 @@ internal sealed class StorageActor : UntypedActor, IWithTimers
     public StorageActor(NodeDisk disk)
     {
         _disk = disk;
+        _progress = new Progress(new OperationTimer(Context.System.Scheduler), disk.ChangeLists);
+        _changes = new GatheredChanges(disk.ChangeLists);
         _generation = disk.NextLife();
         _readers = new DiskReaders(disk, Context);
         disk.OnStorageStarted(_progress.Timer, _readers);
@@ -99,6 +104,7 @@ internal sealed class StorageActor : UntypedActor, IWithTimers
             case SubmitGathered: Submit(); break;
             case StorageProtocol.Load load: _readers.Start([load]); break;
             case StorageProtocol.WriteRecord record when !_isClosed: Gather([record.Write]); break;
+            case StorageProtocol.LoseChangeLists when !_isClosed: LoseChangeLists(); break;
             case TableWriterActor.Written written: EndTable(written.Rest); break;
             case Retry: OnRetry(); break;
             case BatchEnded ended: OnBatchEnded(ended); break;
@@ -199,6 +205,10 @@ internal sealed class StorageActor : UntypedActor, IWithTimers
         }
         _tickets.Add(group.Ticket, group);
         _synced |= group.Synced;
+        if (group.HasChanges)
+        {
+            foreach (var member in group.Members) _changes.Add(member.Changes);
+        }
         group.MoveTo(_gathered, shardInserts: _disk.HasShards && _gathered.Count + group.Count > MaxInsertedHere);
         SubmitSoon();
     }
@@ -223,12 +233,19 @@ internal sealed class StorageActor : UntypedActor, IWithTimers
     {
         _tickets.Add(commit.Ticket);
         _synced |= commit.Synced;
+        _changes.Add(commit.Changes);
         Gather(commit.Writes);
     }
 
     private void Gather(IReadOnlyList<StorageProtocol.DataWrite> writes)
     {
         for (var i = 0; i < writes.Count; i++) writes[i].AddTo(_gathered);
+        SubmitSoon();
+    }
+
+    private void LoseChangeLists()
+    {
+        _changes.Add([.. _disk.ChangeLists.Buckets.Select(ListedChange.GapIn)]);
         SubmitSoon();
     }
 
@@ -247,6 +264,7 @@ internal sealed class StorageActor : UntypedActor, IWithTimers
     private void Submit(bool isRetry = false)
     {
         _submitQueued &= isRetry;
+        if (!_changes.IsEmpty) _changes.MoveTo(_gathered, _tickets.ListEnds, _disk.WallMilliseconds);
         if (_gathered.Count == 0 || (_disk.IsBehind && !_disk.IsFull && !isRetry)) return;
         var tickets = _tickets;
         var self = _self;
@@ -293,7 +311,11 @@ internal sealed class StorageActor : UntypedActor, IWithTimers
     /// </summary>
     private static void End(IActorRef self, Progress progress, BatchTickets tickets, WriteCompletion completion)
     {
-        if (completion.IsDone) tickets.ReplyCommitted(progress.Replies);
+        if (completion.IsDone)
+        {
+            tickets.ReplyCommitted(progress.Replies);
+            foreach (var (bucket, end) in tickets.ListEnds) progress.Lists.Publish(bucket, end);
+        }
         progress.Timer.End();
         Interlocked.Increment(ref progress.Ended);
         if (!completion.IsDone || Volatile.Read(ref progress.IsAwaited)) self.Tell(new BatchEnded(completion.Failure));
@@ -407,8 +429,9 @@ internal sealed class StorageActor : UntypedActor, IWithTimers
     private sealed record BatchEnded(Exception? Failure) : ILocalMessage;
 
     /// <summary>The number of completed batches of one generation. Written by one thread at a time, as each ends.</summary>
-    private sealed class Progress(OperationTimer timer)
+    private sealed class Progress(OperationTimer timer, ChangeLists lists)
     {
+        public readonly ChangeLists Lists = lists;
         public readonly OperationTimer Timer = timer;
         public readonly MessageBatcher Replies = new();
         public long Ended;

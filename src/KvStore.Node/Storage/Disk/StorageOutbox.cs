@@ -2,6 +2,7 @@ using System.Buffers;
 using System.Collections.Concurrent;
 using Akka.Actor;
 using KvStore.Core.Causality;
+using KvStore.Core.Changes;
 using KvStore.Core.Identity;
 using KvStore.Node.Actors;
 using KvStore.Storage;
@@ -30,11 +31,12 @@ internal sealed class StorageOutbox(IActorRef storage, NodeDisk? disk = null)
     private WriteBatch? _records;
     private long _generation;
     private (int Count, int Bytes) _ended;
-    private bool _wantsLogged, _synced;
+    private bool _wantsLogged, _synced, _hasChanges;
 
     /// <summary>Commits a small state and the records that change with it, as a member of a <see cref="CommitGroup"/>.</summary>
     public void Commit(
-        in StorageProtocol.WriteTicket ticket, ReadOnlySpan<byte> key, SiblingSet state, StorageProtocol.DataWrite[] derived)
+        in StorageProtocol.WriteTicket ticket, ReadOnlySpan<byte> key, SiblingSet state, StorageProtocol.DataWrite[] derived,
+        ListedChange[]? changes = null)
     {
         var records = Begin(ticket.Generation);
         if (state.Encoded.Bytes is { IsEmpty: false } kept) records.Put(key, kept.Span);
@@ -45,7 +47,7 @@ internal sealed class StorageOutbox(IActorRef storage, NodeDisk? disk = null)
             ArrayPool<byte>.Shared.Return(buffer);
         }
         foreach (var write in derived) write.AddTo(records);
-        End(ticket, synced: false);
+        End(ticket, synced: false, changes);
     }
 
     /// <summary>Begins a member of a group. The caller adds at least one record, and then calls <see cref="End"/>.</summary>
@@ -58,9 +60,13 @@ internal sealed class StorageOutbox(IActorRef storage, NodeDisk? disk = null)
         return _records;
     }
 
-    public void End(in StorageProtocol.WriteTicket ticket, bool synced)
+    public void End(in StorageProtocol.WriteTicket ticket, bool synced, ListedChange[]? changes = null)
     {
-        _members.Add(new CommitGroup.Member(ticket.ReplyTo, ticket.WriterId, ticket.Tag, _records!.Count, ticket.WantsLogged));
+        _members.Add(new CommitGroup.Member(ticket.ReplyTo, ticket.WriterId, ticket.Tag, _records!.Count, ticket.WantsLogged)
+        {
+            Changes = changes,
+        });
+        _hasChanges |= changes is not null;
         _ended = (_records.Count, _records.Bytes);
         _wantsLogged |= ticket.WantsLogged;
         _synced |= synced;
@@ -86,7 +92,7 @@ internal sealed class StorageOutbox(IActorRef storage, NodeDisk? disk = null)
         {
             var records = Begin(commit.Ticket.Generation);
             for (var i = 0; i < commit.Writes.Count; i++) commit.Writes[i].AddTo(records);
-            End(commit.Ticket, commit.Synced);
+            End(commit.Ticket, commit.Synced, commit.Changes);
         }
         else if (disk?.Readers is not null && message is StorageProtocol.Load load) _loads.Add(load);
         else if (disk?.Readers is not null && DiskReaders.PartitionOf(message) is { } partition) _reads.Add((partition, message));
@@ -108,7 +114,7 @@ internal sealed class StorageOutbox(IActorRef storage, NodeDisk? disk = null)
         {
             var ticket = new StorageProtocol.WriteTicket(_members[0].Writer, WriterId: 0, _generation, Tag: 0, _wantsLogged);
             _records!.Truncate(_ended.Count, _ended.Bytes);
-            var group = new CommitGroup(ticket, [.. _members], _records, _spare) { Synced = _synced };
+            var group = new CommitGroup(ticket, [.. _members], _records, _spare) { Synced = _synced, HasChanges = _hasChanges };
             _entries.Add(new Envelope(group, ActorRefs.NoSender));
             _members.Clear();
         }
@@ -116,5 +122,6 @@ internal sealed class StorageOutbox(IActorRef storage, NodeDisk? disk = null)
         _ended = (0, 0);
         _wantsLogged = false;
         _synced = false;
+        _hasChanges = false;
     }
 }

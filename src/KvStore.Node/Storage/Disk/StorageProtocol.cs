@@ -2,6 +2,7 @@ using Akka.Actor;
 using KvStore.Core.AntiEntropy;
 using KvStore.Core.Buckets;
 using KvStore.Core.Causality;
+using KvStore.Core.Changes;
 using KvStore.Core.Counting;
 using KvStore.Core.Identity;
 using KvStore.Core.Objects;
@@ -55,6 +56,9 @@ internal static class StorageProtocol
         /// </summary>
         public bool UsesReserve { get; init; }
 
+        /// <summary>The entries for the change lists, which are written atomically with the records; null for none.</summary>
+        public ListedChange[]? Changes { get; init; }
+
         /// <summary>Whether a full disk accepts it.</summary>
         public bool FitsFullDisk => UsesReserve || Writes.All(static write => write.Value is null);
     }
@@ -64,6 +68,9 @@ internal static class StorageProtocol
 
     /// <summary>Writes a small record with the next batch, also on a full disk. There is no reply.</summary>
     public sealed record WriteRecord(DataWrite Write) : ILocalMessage;
+
+    /// <summary>Records a gap in every change list, with the next batch. There is no reply.</summary>
+    public sealed record LoseChangeLists : ILocalMessage;
 
     /// <summary>
     /// The write is in the commit log, and only a machine crash can lose it. May arrive after <see cref="Committed"/>, and is

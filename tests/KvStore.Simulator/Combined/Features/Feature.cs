@@ -24,6 +24,10 @@ internal sealed record Feature(string Name, Func<Testbed, Workload> Create)
     /// <summary>A continuous backup, with logical and physical restores.</summary>
     public static Feature Backup { get; } = new("backup and restores", BackupRun.Of);
 
+    /// <summary>These also follow the writes of the other features, so every seed adds one to those.</summary>
+    public static IReadOnlyList<Feature> Feeds { get; } = [.. Each("change feed", Policies, FeedRun.Of)];
+
+    /// <summary>The features beside <see cref="Feeds"/>.</summary>
     public static IReadOnlyList<Feature> All { get; } =
     [
         DefaultBucket,
