@@ -23,6 +23,11 @@ internal sealed class LiveExport(
     /// <summary>The writers count as stopped after this time without a write. One read of an idle feed takes longer.</summary>
     private static readonly TimeSpan QuietFor = TimeSpan.FromMilliseconds(400);
 
+    /// <summary>
+    /// If the leader of a strong key fails after its reply, the write is listed when another node has taken over.
+    /// </summary>
+    private static readonly TimeSpan StrongQuietFor = TimeSpan.FromSeconds(5);
+
     /// <summary>Replicas list a write at different times, so a few events may follow the last write.</summary>
     private static readonly TimeSpan QuietWithin = TimeSpan.FromSeconds(3);
 
@@ -60,16 +65,12 @@ internal sealed class LiveExport(
             if (target.Outages.LastingFor(target.Timeout) is { } problem) return new FinishResult($"{problem.TrimEnd('.')}.");
             if (_exports.Exists(export => export.Progress.CompleteUpTo < began)) continue;
             caughtUpAt ??= Stopwatch.GetTimestamp();
-            if (_exports.Find(export => !IsQuiet(export.Progress, began)) is not { } busy)
-            {
-                if (!await RestartIfReplaced() && target.Outages.LastingFor(TimeSpan.Zero) is null) return Result();
-                caughtUpAt = null;
-            }
-            else if (busy.Progress.LastWrite.At > caughtUpAt && Stopwatch.GetElapsedTime(caughtUpAt.Value) >= QuietWithin)
-            {
+            if (_exports.Find(export => HasWritesAfter(export.Progress, caughtUpAt.Value)) is { } busy)
                 return new FinishResult(
                     $"Clients still write to bucket '{busy.Bucket}', as to the key {busy.Progress.LastWrite.Key}. Stop them.");
-            }
+            if (!_exports.TrueForAll(export => IsQuiet(export.Progress, began))) continue;
+            if (!await RestartIfReplaced() && target.Outages.LastingFor(TimeSpan.Zero) is null) return Result();
+            caughtUpAt = null;
         }
         return new FinishResult("It was stopped.");
     }
@@ -89,8 +90,12 @@ internal sealed class LiveExport(
         _server.Dispose();
     }
 
-    private static bool IsQuiet(BucketProgress progress, long since) =>
-        Stopwatch.GetElapsedTime(Math.Max(since, progress.LastWrite.At), progress.CheckedAt) >= QuietFor;
+    private static bool HasWritesAfter(BucketProgress progress, long caughtUpAt) =>
+        Stopwatch.GetElapsedTime(caughtUpAt, progress.LastWrite.At) >= QuietWithin;
+
+    private bool IsQuiet(BucketProgress progress, long since) =>
+        Stopwatch.GetElapsedTime(Math.Max(since, progress.LastWrite.At), progress.CheckedAt)
+        >= (buckets.Exists(static bucket => bucket.IsStrong) ? StrongQuietFor : QuietFor);
 
     private FinishResult Result()
     {

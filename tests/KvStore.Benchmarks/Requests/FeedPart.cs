@@ -11,7 +11,7 @@ namespace KvStore.Benchmarks.Requests;
 /// <summary>Measures what a change feed costs its writers, and how fast a reader gets the changes.</summary>
 internal sealed class FeedPart(RequestsPlan plan, NodeGroup nodes, Subject cluster, KvClient client)
 {
-    private const int WritesPerSecond = 2000, WritesAtOnce = 20, Fields = 1_000_000;
+    private const int WritesPerSecond = 2000, WritesAtOnce = 20, Writers = 10, Fields = 1_000_000;
 
     private static readonly BucketPolicy[] Policies = [BucketPolicy.Siblings, BucketPolicy.Strong];
 
@@ -92,9 +92,7 @@ internal sealed class FeedPart(RequestsPlan plan, NodeGroup nodes, Subject clust
         Task? writing = null;
         await foreach (var batch in client.Bucket<long>(bucket).ReadChangesAsync(new FeedOptions { Start = FeedStart.Now }))
         {
-            writing ??= Task.Factory.StartNew(
-                () => WriteTimes(bucket, prefix, seconds), CancellationToken.None, TaskCreationOptions.LongRunning,
-                TaskScheduler.Default);
+            writing ??= StartWriters(bucket, prefix, seconds);
             foreach (var change in batch.Events.Where(change => change.Name.StartsWith(prefix, StringComparison.Ordinal)))
                 delays.TryAdd(change.Name, Stopwatch.GetElapsedTime(change.Value).TotalMilliseconds);
             if (delays.Count == seconds * WritesPerSecond || writing.IsFaulted) break;
@@ -103,12 +101,22 @@ internal sealed class FeedPart(RequestsPlan plan, NodeGroup nodes, Subject clust
         return [.. delays.Values.Order()];
     }
 
+    /// <summary>One connection alone would wait for each reply, and could not keep the rate.</summary>
+    private Task StartWriters(string bucket, string prefix, int seconds)
+    {
+        var began = Stopwatch.GetTimestamp();
+        var shares = Enumerable.Range(0, seconds * WritesPerSecond).Chunk(WritesAtOnce)
+            .GroupBy(static numbers => numbers[0] / WritesAtOnce % Writers);
+        return Task.WhenAll(shares.Select(share => Task.Factory.StartNew(
+            () => WriteTimes(bucket, prefix, share, began), CancellationToken.None, TaskCreationOptions.LongRunning,
+            TaskScheduler.Default)));
+    }
+
     /// <summary>Each value is the time at which its write was due, so a slow reply cannot hide a delay.</summary>
-    private void WriteTimes(string bucket, string prefix, int seconds)
+    private void WriteTimes(string bucket, string prefix, IEnumerable<int[]> pipelines, long began)
     {
         using var connection = Connect(bucket);
-        var began = Stopwatch.GetTimestamp();
-        foreach (var numbers in Enumerable.Range(0, seconds * WritesPerSecond).Chunk(WritesAtOnce))
+        foreach (var numbers in pipelines)
         {
             var due = began + (numbers[0] * Stopwatch.Frequency / WritesPerSecond);
             var early = -Stopwatch.GetElapsedTime(due);

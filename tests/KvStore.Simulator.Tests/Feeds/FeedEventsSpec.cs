@@ -59,6 +59,20 @@ public sealed class FeedEventsSpec : FeedScript
         });
     }
 
+    [Theory]
+    [InlineData("siblings")]
+    [InlineData("strong")]
+    public void A_write_that_no_other_follows_arrives_within_200_ms(string policy) => Run(policy, async () =>
+    {
+        await Consumer.CatchUp();
+        await Ask("SET only value");
+        var acknowledged = World.Now;
+
+        while (!Consumer.Copy.Keys.Any()) await Consumer.Step();
+
+        Assert.InRange((World.Now - acknowledged).TotalMilliseconds, 0, 200);
+    });
+
     [Fact]
     public void Emptying_the_bucket_makes_the_consumer_start_again() => Run("siblings", async () =>
     {

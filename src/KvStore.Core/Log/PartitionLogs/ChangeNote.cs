@@ -47,7 +47,7 @@ internal static class ChangeNote
         return changes?.ToArray();
     }
 
-    private static bool HasNote(IReadOnlyList<RowWrite> writes) =>
+    public static bool HasNote(IReadOnlyList<RowWrite> writes) =>
         writes is [.., _, { Kind: RowWriteKind.Delete } last] && last.Key.SequenceEqual(RowKeys.ChangeNote);
 
     private static ListedChange WithoutVersion(ListedChange change) =>

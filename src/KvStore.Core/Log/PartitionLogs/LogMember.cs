@@ -100,13 +100,14 @@ internal sealed class LogMember(LogState state, LogBatch? open, LogOptions optio
         if (State.Accepted < chosenAt) return;
 
         Invariant.Check(_open is not null, "an accepted ballot has a batch");
+        var storeAfter = ChangeNote.HasNote(_open.Writes) ? options.ListAfter : options.CommitAfter;
         Apply(_open);
         ChosenAt = chosenAt;
 
         // The batch is chosen, so its store can wait for the next vote. A large one would occupy memory for that long.
         var batchBytes = State.Applied.Offset - State.Previous.Offset;
         if (batchBytes > (ulong)Math.Min(options.BatchBytes, LogBatch.LargeBytes)) Flush();
-        else if (_writer.HasGathered) StoreAt ??= now + options.CommitAfter;
+        else if (_writer.HasGathered) StoreAt = Times.Earliest(StoreAt, now + storeAfter);
     }
 
     /// <summary>Applies what is new in the reply to a fetch, and returns whether anything was.</summary>

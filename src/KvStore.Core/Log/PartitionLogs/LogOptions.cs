@@ -15,6 +15,9 @@ internal sealed record LogOptions
     /// <summary>How long a chosen batch waits for a successor, with which it is stored and announced at no extra cost.</summary>
     public TimeSpan CommitAfter { get; init; } = TimeSpan.FromMilliseconds(750);
 
+    /// <summary>How long its store waits if it has entries for change lists, because their readers wait for that store.</summary>
+    public TimeSpan ListAfter { get; init; } = TimeSpan.FromMilliseconds(40);
+
     /// <summary>
     /// How long the first member waits for a silent leader before it finishes its work. The others wait longer.
     /// </summary>
