@@ -16,7 +16,7 @@ internal sealed record LogOptions
     public TimeSpan CommitAfter { get; init; } = TimeSpan.FromMilliseconds(750);
 
     /// <summary>How long its store waits if it has entries for change lists, because their readers wait for that store.</summary>
-    public TimeSpan ListAfter { get; init; } = TimeSpan.FromMilliseconds(40);
+    public TimeSpan ListAfter { get; init; } = TimeSpan.FromMilliseconds(80);
 
     /// <summary>
     /// How long the first member waits for a silent leader before it finishes its work. The others wait longer.

@@ -9,7 +9,8 @@ namespace KvStore.Node.Feeds;
 /// </summary>
 internal sealed class FeedDelivery(FeedRequests requests, KeyContents contents, RequestMemory.Share memory)
 {
-    private const int KeysAtOnce = 128;
+    /// <summary>A wave takes as long as its slowest read, so smaller ones fall behind the writers of a strong bucket.</summary>
+    private const int KeysAtOnce = 512;
 
     /// <summary>A key with a larger reply is read again on its own, so the concurrent reads need little memory.</summary>
     private const int SmallReplyBytes = 16 << 10;
