@@ -78,8 +78,7 @@ internal static class HelpExamples
         ["changes"] = ["changes stock --name warehouse", "changes stock --from now"],
         ["watch"] = ["watch fruit", "watch user: --prefix --json"],
         ["increment"] = ["increment visits", "increment stock --by -3"],
-        ["export"] =
-            ["export all.jsonl", "export users.csv --bucket default --match \"user:*\"", "export redis://old:6379 --follow"],
+        ["export"] = ["export users.csv --bucket default --match \"user:*\"", "export redis://old:6379 --follow"],
         ["import"] =
             ["import redis://old:6379 --follow", "import prices.csv --into prices --key-column Article --value-column Price"],
         ["diff"] = ["diff redis://old:6379", "diff redis://old:6379 --repair"],

@@ -33,6 +33,7 @@ internal sealed class ApiRoutes : IDisposable
         JournalEndpoints.Map(_app, null!);
         RingEndpoints.Map(_app, null!);
         BucketEndpoints.Map(_app, null!);
+        new ChangeEndpoints(null!, null!, CancellationToken.None).Map(_app);
         CheckpointEndpoints.Map(_app, null);
         StatusEndpoints.Map(_app, null!, Address.Parse("akka.tcp://kv@127.0.0.1:4053"));
         ValueEndpoints.Map(_app, null!);

@@ -19,6 +19,9 @@ public sealed class RecordedResponsesSpec : IDisposable
     /// <summary>Only the registers of earlier releases had a ballot. It is null in the recordings.</summary>
     private const string RemovedField = "ballot";
 
+    /// <summary>That release has no change feeds.</summary>
+    private const string NewRoutes = "/v1/changes";
+
     private static readonly Recording[] Recordings = [.. File.ReadLines(RecordingsFile()).Select(Parse)];
 
     /// <summary>The web UI's own converters only write.</summary>
@@ -49,6 +52,7 @@ public sealed class RecordedResponsesSpec : IDisposable
         var recorded = Recordings.Select(one => (one.Method, PathOf(_routes.Find(one.Method, one.Url)), RecordOf(one)));
         var declared =
             from one in _routes.All
+            where !PathOf(one.Route)!.StartsWith(NewRoutes, StringComparison.Ordinal)
             from type in ApiRoutes.RecordsOf(one.Route, 200).Concat(ApiRoutes.RecordsOf(one.Route, 300))
             select (one.Method, PathOf(one.Route), type);
 

@@ -191,6 +191,8 @@ public sealed class ImageMoveSpec : MovingPartitionTests
     [InlineData(true, true)]
     public void A_receiver_that_crashes_fetches_only_an_unfinished_image(bool isInstalled, bool losesPower) => Run(async () =>
     {
+        // Without a delay, the installation can begin and end between two looks at its mark.
+        Cluster.Machine(Receiver).SyncDelay = TimeSpan.FromMilliseconds(5);
         await BeginLeave();
         if (isInstalled) await InstallAndIsolate();
         else await Until(() => Mark is not null);
