@@ -13,10 +13,8 @@ using KvStore.Transfer.Sources;
 namespace KvStore.Cli.Transfer;
 
 /// <summary>Decides whether an export to a server continues or begins, checks both sides, and prepares its folder.</summary>
-internal sealed class ServerExportSetup(VerbContext context, ServerTransfer options, KvClient client) : IDisposable
+internal sealed class ServerExportSetup(VerbContext context, ServerTransfer options, KvClient client)
 {
-    private readonly RedisSource _server = new(options.Server, context.Cancelled);
-
     /// <param name="folder">The work folder.</param>
     /// <param name="start">Where a new export begins.</param>
     /// <param name="overwrites">Whether a new export may replace keys that Redis has.</param>
@@ -24,6 +22,7 @@ internal sealed class ServerExportSetup(VerbContext context, ServerTransfer opti
     public async Task<(ServerExportState State, List<BucketDefinition> Buckets, FeedStart Start)> Prepare(
         WorkFolder folder, FeedStart start, bool overwrites)
     {
+        using var server = Connect();
         var cluster = $"{(await client.GetRingAsync()).Cluster}";
         var saved = folder.Load<ServerExportState>(options.Restarts ? ResumeMode.Restart : ResumeMode.Resume, "the export");
 
@@ -37,9 +36,9 @@ internal sealed class ServerExportSetup(VerbContext context, ServerTransfer opti
                     : (saved!, await BucketsOf(saved!.Mapping), FeedStart.Snapshot);
 
             var mapping = options.Rules.Mapping;
-            var state = new ServerExportState(cluster, mapping, ServerIdentity.Of(_server, cluster), start);
+            var state = new ServerExportState(cluster, mapping, ServerIdentity.Of(server, cluster), start);
             var buckets = await BucketsOf(mapping);
-            if (start == FeedStart.Snapshot && !overwrites) RefuseUsedServer(mapping);
+            if (start == FeedStart.Snapshot && !overwrites) RefuseUsedServer(server, mapping);
             folder.Save(state);
             return (state, buckets, start);
         }
@@ -53,8 +52,9 @@ internal sealed class ServerExportSetup(VerbContext context, ServerTransfer opti
     /// <exception cref="TransferAbortedException">A bucket that may have keys has no feed.</exception>
     public async Task<List<BucketDefinition>> BucketsOf(KeyMapping mapping)
     {
+        using var server = Connect();
         var catalogue = (await client.RequireRing(isFresh: true, context.Cancelled)).Buckets;
-        var needed = mapping.BucketsOf(_server.DatabasesOf(_server.ReadLayout())).ToList();
+        var needed = mapping.BucketsOf(server.DatabasesOf(server.ReadLayout())).ToList();
         var databases = catalogue.Definitions.Concat(catalogue.Implicit).Select(bucket => FileRow.DatabaseOf(bucket.Name));
         var selected = needed.Union(mapping.BucketsOf(databases.OfType<int>()))
             .Select(name => catalogue.Find(name) ?? throw new TransferAbortedException($"There is no bucket '{name}'."))
@@ -67,7 +67,8 @@ internal sealed class ServerExportSetup(VerbContext context, ServerTransfer opti
             $"Bucket '{lacking.Name}' has no change feed. Turn it on with kv bucket change {lacking.Name} --changes 7d.");
     }
 
-    public void Dispose() => _server.Dispose();
+    /// <summary>The buckets are checked again at the end, when an earlier connection may long be closed.</summary>
+    private RedisSource Connect() => new(options.Server, context.Cancelled);
 
     /// <summary>Returns the reason why an earlier export cannot be continued, or null.</summary>
     private string? ObstacleTo(ServerExportState? saved, string cluster)
@@ -81,9 +82,9 @@ internal sealed class ServerExportSetup(VerbContext context, ServerTransfer opti
             : options.MismatchOf(saved.Mapping);
     }
 
-    private void RefuseUsedServer(KeyMapping mapping)
+    private void RefuseUsedServer(RedisSource server, KeyMapping mapping)
     {
-        var keys = new RedisKeys(_server, _server.ReadLayout()).List(mapping.Takes).SelectMany(static page => page);
+        var keys = new RedisKeys(server, server.ReadLayout()).List(mapping.Takes).SelectMany(static page => page);
         if (keys.Any(key => mapping.BucketOf(key) is not null))
             throw new TransferAbortedException(
                 $"{options.Server} has keys. Add --overwrite to replace them, and to delete those that the cluster lacks. "

@@ -24,7 +24,7 @@ internal sealed class ServerExportVerb(VerbContext context, ServerTransfer optio
         if (await _finish.AskFollower(context.Cancelled) is { } answered) return Report(answered);
         using var folder = new WorkFolder(options.Folder, "Name another folder with --work.");
         await using var client = await DataAccess.Connect(context, ClusterReader.RequestTimeout);
-        using var setup = new ServerExportSetup(context, options, client);
+        var setup = new ServerExportSetup(context, options, client);
         var (state, buckets, start) = await setup.Prepare(folder, from, overwrites);
         try
         {

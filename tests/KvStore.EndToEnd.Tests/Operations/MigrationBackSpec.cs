@@ -106,6 +106,9 @@ public sealed class MigrationBackSpec(ThreeNodes nodes) : SharedClusterSpec(node
         using var redis = await Migration.StartRedis();
         using var client = await CreateBucket();
         using var export = Export(redis);
+
+        // The first increment of a key can take longer than the pause after which its writers count as stopped.
+        await client.Ask("INCR", "n");
         export.StartFollowing();
         await export.UntilLogged("caught up:");
 
@@ -114,7 +117,8 @@ public sealed class MigrationBackSpec(ThreeNodes nodes) : SharedClusterSpec(node
         while (!early.IsCompleted) await client.Ask("INCR", "n");
 
         Assert.Contains("kv export is still running", circle.Errors, StringComparison.Ordinal);
-        Assert.True(await early is { ExitCode: 4 } ended && ended.Errors.Contains("still write", StringComparison.Ordinal));
+        var ended = await early;
+        Assert.True(ended.ExitCode == 4 && ended.Errors.Contains("still write", StringComparison.Ordinal), $"{ended}");
         await export.FinishAndCompare();
     }
 
@@ -206,7 +210,7 @@ public sealed class MigrationBackSpec(ThreeNodes nodes) : SharedClusterSpec(node
     {
         using var redis = await Migration.StartRedis();
         using var client = await CreateBucket();
-        using var export = Export(redis, "--timeout", "5");
+        using var export = Export(redis);
         await client.AskAll([["SADD", "set", .. Enumerable.Range(0, 9000).Select(n => $"{n}")], ["EXPIRE", "set", "9999"]]);
         export.StartFollowing();
         await export.UntilLogged("caught up:");
@@ -279,8 +283,8 @@ public sealed class MigrationBackSpec(ThreeNodes nodes) : SharedClusterSpec(node
         await export.FinishAndCompare();
     }
 
-    private Migration Export(RedisServer redis, params string[] more) =>
-        new(Cluster, $"redis://127.0.0.1:{redis.Port}/0", ["--into", Bucket, .. more]) { Verb = "export" };
+    private Migration Export(RedisServer redis) =>
+        new(Cluster, $"redis://127.0.0.1:{redis.Port}/0", "--into", Bucket) { Verb = "export" };
 
     /// <summary>Returns a client of the new bucket.</summary>
     private async Task<RespClient> CreateBucket(string policy = "siblings")
