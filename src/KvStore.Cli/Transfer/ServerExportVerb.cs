@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using KvStore.Cli.Nodes;
 using KvStore.Cli.Output;
 using KvStore.Client;
@@ -17,11 +16,12 @@ namespace KvStore.Cli.Transfer;
 internal sealed class ServerExportVerb(VerbContext context, ServerTransfer options, FeedStart from, bool overwrites)
 {
     private readonly FinishExchange _finish = new(options);
-    private readonly Stopwatch _clock = Stopwatch.StartNew();
+    private readonly FinishReport _report = new(
+        context, options.Mode, "export", $"{options.Server} has caught up with the cluster");
 
     public async Task<int> Run()
     {
-        if (await _finish.AskFollower(context.Cancelled) is { } answered) return Report(answered);
+        if (await _finish.AskFollower(context.Cancelled) is { } answered) return _report.Print(answered);
         using var folder = new WorkFolder(options.Folder, "Name another folder with --work.");
         await using var client = await DataAccess.Connect(context, ClusterReader.RequestTimeout);
         var setup = new ServerExportSetup(context, options, client);
@@ -33,11 +33,11 @@ internal sealed class ServerExportVerb(VerbContext context, ServerTransfer optio
             await using var export = new LiveExport(target, buckets, folder, state, context.Cancelled) { Progress = line };
             await export.Start(start);
             var result = await _finish.Run(export.FollowUntil, isWanted => Finish(export, client, buckets, isWanted));
-            if (result.Problem is not null) return Report(result);
+            if (result.Problem is not null) return _report.Print(result);
             await RequireSameBuckets(setup, state.Mapping, buckets);
             await export.Complete();
             _finish.Answer(result);
-            return Report(result);
+            return _report.Print(result);
         }
         catch (Exception problem) when (ReasonOf(problem) is { } reason)
         {
@@ -65,24 +65,5 @@ internal sealed class ServerExportVerb(VerbContext context, ServerTransfer optio
         return hasFallbacks && await HintedWrites.UntilDelivered(context, options.Timeout, isWanted) is { } problem
             ? new FinishResult(problem)
             : await export.Finish(isWanted);
-    }
-
-    private int Report(FinishResult result)
-    {
-        if (result.Problem is { } problem)
-        {
-            var advice = options.Mode == ServerTransferMode.Once ? ", or add --follow" : "";
-            throw new CliException(ExitCode.Unknown, $"the export is not finished. {problem} Run the command again{advice}.");
-        }
-        var seconds = Math.Round(_clock.Elapsed.TotalSeconds, 1);
-        if (context.WantsJson)
-        {
-            Json.Write(new { schema = 1, outcome = Json.OutcomeOf(isComplete: true), refused = result.Skipped, seconds });
-            return ExitCode.Done;
-        }
-        Console.WriteLine($"finished: {options.Server} has caught up with the cluster, after {seconds:0.0} s");
-        if (result.Skipped > 0)
-            Console.WriteLine($"left out: {ProgressLine.Count(result.Skipped, "value")}, refused or evicted; see kv diff");
-        return ExitCode.Done;
     }
 }

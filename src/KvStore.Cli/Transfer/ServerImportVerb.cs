@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using KvStore.Cli.Nodes;
 using KvStore.Cli.Output;
 using KvStore.Storage;
@@ -14,11 +13,12 @@ namespace KvStore.Cli.Transfer;
 internal sealed class ServerImportVerb(VerbContext context, ServerTransfer options)
 {
     private readonly FinishExchange _finish = new(options);
-    private readonly Stopwatch _clock = Stopwatch.StartNew();
+    private readonly FinishReport _report = new(
+        context, options.Mode, "import", $"the cluster has caught up with {options.Server}");
 
     public async Task<int> Run()
     {
-        if (await _finish.AskFollower(context.Cancelled) is { } answered) return Report(answered);
+        if (await _finish.AskFollower(context.Cancelled) is { } answered) return _report.Print(answered);
         using var folder = new WorkFolder(options.Folder, "Name another folder with --work.");
         await using var client = await DataAccess.Connect(context, ClusterReader.RequestTimeout);
         using var source = new RedisSource(options.Server, context.Cancelled);
@@ -27,7 +27,7 @@ internal sealed class ServerImportVerb(VerbContext context, ServerTransfer optio
         {
             var result = await Copy(folder, source, target);
             if (result.Problem is null) await Complete(folder, progress, source, target, result);
-            return Report(result);
+            return _report.Print(result);
         }
         catch (Exception problem) when (ReasonOf(problem) is { } reason)
         {
@@ -60,24 +60,5 @@ internal sealed class ServerImportVerb(VerbContext context, ServerTransfer optio
         folder.Save(progress with { FinishedAt = DateTimeOffset.UtcNow });
         _finish.Answer(result);
         options.DeleteShadow();
-    }
-
-    private int Report(FinishResult result)
-    {
-        if (result.Problem is { } problem)
-        {
-            var advice = options.Mode == ServerTransferMode.Once ? ", or add --follow" : "";
-            throw new CliException(ExitCode.Unknown, $"the import is not finished. {problem} Run the command again{advice}.");
-        }
-        var seconds = Math.Round(_clock.Elapsed.TotalSeconds, 1);
-        if (context.WantsJson)
-        {
-            Json.Write(new { schema = 1, outcome = Json.OutcomeOf(isComplete: true), refused = result.Skipped, seconds });
-            return ExitCode.Done;
-        }
-        Console.WriteLine($"finished: the cluster has caught up with {options.Server}, after {seconds:0.0} s");
-        if (result.Skipped > 0)
-            Console.WriteLine($"left out: {ProgressLine.Count(result.Skipped, "key")}, refused; kv diff names them");
-        return ExitCode.Done;
     }
 }

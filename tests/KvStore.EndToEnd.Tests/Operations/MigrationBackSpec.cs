@@ -201,7 +201,7 @@ public sealed class MigrationBackSpec(ThreeNodes nodes) : SharedClusterSpec(node
 
         Assert.True(stopped.ExitCode == 4 && stopped.Errors.Contains("'newer'", StringComparison.Ordinal), $"{stopped}");
         Assert.DoesNotContain("secret", stopped.Errors, StringComparison.Ordinal);
-        Assert.Contains("left out: 1 value", skipping.EnsureSuccess("kv export"), StringComparison.Ordinal);
+        Assert.Contains("left out: 1 key", skipping.EnsureSuccess("kv export"), StringComparison.Ordinal);
         Assert.Equal("1", (await server.Ask("DBSIZE")).Text);
     }
 
